@@ -26,7 +26,7 @@ set(SOURCES_ALONE
   storage/checksum.cc)  # its macros
 
 # The SLP vectorizer of g++ 12 miscompiles a loop that a coroutine resumes in: a std::vector gets undefined pointers.
-set(SOURCES_WITH_COROUTINES "^server/(spanning/|core/spanning_)")
+set(SOURCES_WITH_COROUTINES "^server/(spanning/|tags/|core/spanning_)")
 function(cartwheel_options_of file path)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND path MATCHES "${SOURCES_WITH_COROUTINES}")
     set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -fno-tree-slp-vectorize)

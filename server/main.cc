@@ -202,6 +202,14 @@ storage::Result<cluster::Identity> OpenIdentity(const Config& config, const Clus
   return is_shared ? ClusterKeysOf(config).identities.own : OwnIdentity(engine);
 }
 
+// Only a member knows under which names such keys are stored.
+bool HasTagRules(storage::Engine& engine) {
+  const auto stored = cluster::LoadMembership(engine);
+  if (!stored || !*stored) return false;
+  const auto topology = cluster::DecodeTopology((*stored)->chosen.bytes);
+  return topology && !topology->tagging.empty();
+}
+
 // This node's identity and what it knows of its cluster, both from its data.
 storage::Result<MembershipOptions> PrepareMembership(const ClusterConfig& config,
                                                      uint64_t boot_nonce, storage::Engine& engine,
@@ -287,6 +295,10 @@ int Serve(CommandLine command_line) {
     if (!prepared) return Fail(prepared.error().message);
     members = *std::move(prepared);
     members->membership.is_cache = config.memory_only();
+  } else if (HasTagRules(**engine)) {
+    return Fail(
+        "these data are of a cluster with tag rules, and need cluster-join or cluster-enabled; "
+        "CLUSTER TAG DEL removes a rule");
   }
   auto store = cluster::Replica::Open(
       **engine,

@@ -349,9 +349,15 @@ void TeamReplica::OweAdopted(Time now) {
 }
 
 void TeamReplica::AddUnapplied(PartitionSet& partitions) const {
+  std::vector<KeyRef> keys;
+  AddUnapplied(keys);
+  for (const KeyRef& ref : keys) partitions.set(PartitionOfKey(ref.key));
+}
+
+void TeamReplica::AddUnapplied(std::vector<KeyRef>& keys) const {
   std::vector<LoggedWrite> writes;
   for (const std::string_view entry : UnappliedOf(log_->state())) ParseEntry(entry, writes);
-  for (const LoggedWrite& write : writes) partitions.set(PartitionOfKey(write.ref.key));
+  for (const LoggedWrite& write : writes) keys.push_back(write.ref);
 }
 
 }  // namespace cartwheel::cluster

@@ -73,6 +73,8 @@ class TeamReplica {
   // Adds to `partitions` each partition that has a write in an entry which is not applied yet. The
   // replica may lack such a write.
   void AddUnapplied(PartitionSet& partitions) const;
+  // Adds the keys of these writes. They are valid until the log changes.
+  void AddUnapplied(std::vector<KeyRef>& keys) const;
   // Call this before the turn's commit. It ends the turn's entry, and writes the state of the log
   // to the store if that state has changed. Returns whether it has written anything.
   bool Stage(Time now);

@@ -228,6 +228,12 @@ PartitionSet Teams::WithUnappliedWrites() const {
   return partitions;
 }
 
+std::vector<KeyRef> Teams::UnappliedKeys() const {
+  std::vector<KeyRef> keys;
+  for (const auto& [id, team] : teams_) team->replica().AddUnapplied(keys);
+  return keys;
+}
+
 // ---- inputs
 
 void Teams::Touch(OwnTeam& team) {

@@ -89,6 +89,8 @@ class Teams {
   // Returns the partitions for which a log has writes that are not applied yet, and that the
   // replica may therefore lack.
   PartitionSet WithUnappliedWrites() const;
+  // Returns the keys of these writes. They are valid until the next input.
+  std::vector<KeyRef> UnappliedKeys() const;
 
   // ---- inputs
 

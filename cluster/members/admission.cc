@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/base/node_name.h"
+#include "cluster/members/change_rules.h"
 #include "cluster/members/home_rules.h"
 #include "cluster/ring/enough_owners.h"
 #include "storage/mutation.h"
@@ -217,7 +218,12 @@ void Admission::ProposeDue(int64_t now_us) {
   }
   const Placing placing =
       empty && agreed_.known().topology.moves.empty() ? Placing::kAtOnce : Placing::kByMoves;
-  const Topology next = With(agreed_.known().topology, members, placing);
+  Topology next = With(agreed_.known().topology, members, placing);
+  const bool grows = OwningMembers(next).size() > OwningMembers(agreed_.known().topology).size();
+  if (grows && !next.planned_rules && CountOwnersToBe(next) > next.n) {
+    if (auto rules = WithLearnt(next, learnt_).planned_rules)
+      next.tagging.change = Retagging{.next = {*std::move(rules)}};
+  }
   agreed_.Propose(WithEnoughOwners(next, roster_.MembersAway(), placing), now_us);
 }
 

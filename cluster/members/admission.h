@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/members/agreed_topology.h"
@@ -54,6 +55,8 @@ class Admission {
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const;
   void ProposeNotBefore(int64_t at_us) { propose_not_before_us_ = at_us; }
+  // Sets the tag rules that begin when a new member gets its share without CLUSTER COMMIT.
+  void SetLearnt(std::vector<TagRule> rules) { learnt_ = std::move(rules); }
 
  private:
   struct Pending {
@@ -79,6 +82,7 @@ class Admission {
   const OwnAddress& own_address_;
   std::map<NodeId, Pending> pending_;
   int64_t propose_not_before_us_ = 0;
+  std::vector<TagRule> learnt_;
 };
 
 }  // namespace cartwheel::cluster

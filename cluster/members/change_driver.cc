@@ -1,5 +1,6 @@
 #include "cluster/members/change_driver.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace cartwheel::cluster {
@@ -12,23 +13,29 @@ std::string ChangeDriver::WhyNot(const MemberChange& change) const {
 std::string ChangeDriver::Begin(const MemberChange& change, int64_t now_us) {
   if (NeedsRecovery(change)) return RecoverWith(change, now_us);
   if (!agreed_.is_formed()) return kInNoCluster;
-  if (wanted_) return "another change is under way";
-  MemberChange pinned = Pinned(change, *agreed_.topology());
-  if (std::string reason = WhyNot(pinned); !reason.empty()) return reason;
-  wanted_ = std::move(pinned);
+  constexpr size_t kMostWaiting = 16;
+  if (wanted_.size() == kMostWaiting) return "another change is under way";
+  Topology before = *agreed_.topology();
+  for (const MemberChange& earlier : wanted_) before = Changed(earlier, before, roster_);
+  MemberChange pinned = Pinned(change, before);
+  std::string reason = WhyNotChange(pinned, before, roster_, context_.options.self);
+  if (!reason.empty()) return reason;
+  wanted_.push_back(std::move(pinned));
   OnTime(now_us);
   return {};
 }
 
-// Proposes the wanted change until the topology contains it, so again if another member's change
+// Proposes the first change until the topology contains it, so again if another member's change
 // was chosen first. The need for a recovery is checked again too: if the voters were lost just
 // before the operator forced a move of the home, Begin did not know that yet.
 void ChangeDriver::OnTime(int64_t now_us) {
-  if (wanted_ && NeedsRecovery(*wanted_)) RecoverWith(*wanted_, now_us);
-  if (!wanted_ || !agreed_.IsReadyToPropose()) return;
-  Topology next = Changed(*wanted_, agreed_.known().topology, roster_);
-  if (next == agreed_.known().topology) return Drop();
-  if (const std::string reason = WhyNot(*wanted_); !reason.empty()) {
+  const auto forced =
+      std::ranges::find_if(wanted_, [this](const auto& each) { return NeedsRecovery(each); });
+  if (forced != wanted_.end()) RecoverWith(*forced, now_us);
+  if (wanted_.empty() || !agreed_.IsReadyToPropose()) return;
+  Topology next = Changed(wanted_.front(), agreed_.known().topology, roster_);
+  if (next == agreed_.known().topology) return wanted_.pop_front();
+  if (const std::string reason = WhyNot(wanted_.front()); !reason.empty()) {
     context_.Say("a change of the members came to nothing: " + reason, true);
     return Drop();
   }

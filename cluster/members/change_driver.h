@@ -1,8 +1,9 @@
-// Proposes the change that an operator has asked for, until the members have agreed on it.
+// Proposes the changes that an operator has asked for, in their order, until the members have
+// agreed on them.
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <deque>
 #include <string>
 
 #include "cluster/members/change_rules.h"
@@ -23,14 +24,18 @@ class ChangeDriver {
   // failure is only logged. If the change is a forced move of the home and no majority of the
   // voters answers, it is made by a recovery (recovery.h).
   std::string Begin(const MemberChange& change, int64_t now_us);
-  // Stops proposing the change. The operator may ask again.
-  void Drop() { wanted_.reset(); }
+  // Stops proposing the changes. The operator may ask again.
+  void Drop() { wanted_.clear(); }
   // Whether a change that was asked for at this node is still being proposed, or the latest agreed
   // record is not stored here yet.
-  bool is_changing() const { return wanted_ || (agreed_.is_formed() && !agreed_.IsStoredLatest()); }
+  bool is_changing() const {
+    return !wanted_.empty() || (agreed_.is_formed() && !agreed_.IsStoredLatest());
+  }
 
   void OnTime(int64_t now_us);
-  int64_t NextDeadline() const { return wanted_ && agreed_.IsReadyToPropose() ? 0 : INT64_MAX; }
+  int64_t NextDeadline() const {
+    return !wanted_.empty() && agreed_.IsReadyToPropose() ? 0 : INT64_MAX;
+  }
 
  private:
   bool NeedsRecovery(const MemberChange& change) const;
@@ -40,7 +45,7 @@ class ChangeDriver {
   AgreedTopology& agreed_;
   const Roster& roster_;
   RecoveryDriver& recovery_;
-  std::optional<MemberChange> wanted_;
+  std::deque<MemberChange> wanted_;
 };
 
 }  // namespace cartwheel::cluster

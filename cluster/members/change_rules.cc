@@ -32,6 +32,17 @@ void Plan(TopologyMember& member, uint32_t weight) {
   if (member.weight == weight) member.planned_weight.reset();
 }
 
+bool HasRuleLike(const std::vector<TagRule>& rules, const TagRule& rule) {
+  return std::ranges::any_of(rules, [&](const TagRule& each) { return each.HasSameKeys(rule); });
+}
+
+// While keys are pinned, even the present rules are a plan: these keys get another try.
+Topology WithPlannedRules(Topology topology, const std::vector<TagRule>& rules) {
+  topology.planned_rules = rules;
+  if (topology.tagging.current == TagRules{rules}) topology.planned_rules.reset();
+  return topology;
+}
+
 // Counts the partitions whose data would be lost with `node`: all their other owners are gone.
 size_t PartitionsLostWith(const Topology& topology, NodeId node) {
   std::set<NodeId> gone = {node};
@@ -61,8 +72,28 @@ struct Refusals {
     return roster.ReachesMajority() ? std::string() : roster.WhyNoMajority();
   }
 
-  std::string operator()(const CommitPlan& /*change*/) const {
-    if (!HasPlan(topology) && topology.halt.empty()) return "nothing is planned";
+  std::string WhyNotPlanRules() const {
+    if (topology.tagging.change) return "keys are getting other tags; try again after CLUSTER WAIT";
+    return WithoutMajority();
+  }
+
+  std::string operator()(const AddTagRule& change) const {
+    const std::vector<TagRule>& rules = RulesToBe(topology);
+    if (!change.rule.WhyInvalid().empty()) return std::string(change.rule.WhyInvalid());
+    if (rules.size() == kMaxTagRules && !HasRuleLike(rules, change.rule))
+      return "a cluster has at most " + std::to_string(kMaxTagRules) + " tag rules";
+    return WhyNotPlanRules();
+  }
+
+  std::string operator()(const DeleteTagRule& change) const {
+    if (!HasRuleLike(RulesToBe(topology), change.rule) && topology.tagging.current.pinned.empty())
+      return "no tag rule has this pattern and database; CLUSTER TAG LIST shows them";
+    return WhyNotPlanRules();
+  }
+
+  std::string operator()(const CommitPlan& change) const {
+    if (!HasPlan(WithLearnt(topology, change.learnt)) && topology.halt.empty())
+      return "nothing is planned";
     if (std::ranges::none_of(topology.members, &TopologyMember::weight_to_be))
       return "nobody would be left";
     if (!roster.ReachesMajority()) return roster.WhyNoMajority();
@@ -145,7 +176,8 @@ struct Refusals {
   }
 
   std::string operator()(const CancelPlan& change) const {
-    if (!change.halts && !topology.planned_n && std::ranges::none_of(topology.members, IsDroppable))
+    if (!change.halts && !topology.planned_n && !topology.planned_rules &&
+        std::ranges::none_of(topology.members, IsDroppable))
       return "there is nothing to cancel";
     return WithoutMajority();
   }
@@ -168,10 +200,25 @@ struct Effects {
     return changed;
   }
 
-  Topology operator()(const CommitPlan& /*change*/) const {
-    if (!HasPlan(topology) && topology.halt.empty()) return topology;
+  Topology operator()(const AddTagRule& change) const {
+    std::vector<TagRule> rules = RulesToBe(topology);
+    if (!HasRuleLike(rules, change.rule)) rules.push_back(change.rule);
+    std::ranges::replace_if(
+        rules, [&](const TagRule& each) { return each.HasSameKeys(change.rule); }, change.rule);
+    return WithPlannedRules(topology, rules);
+  }
+
+  Topology operator()(const DeleteTagRule& change) const {
+    std::vector<TagRule> rules = RulesToBe(topology);
+    std::erase_if(rules, [&](const TagRule& each) { return each.HasSameKeys(change.rule); });
+    return WithPlannedRules(topology, rules);
+  }
+
+  Topology operator()(const CommitPlan& change) const {
+    const Topology planned = WithLearnt(topology, change.learnt);
+    if (!HasPlan(planned) && topology.halt.empty()) return topology;
     return Planned(
-        topology,
+        planned,
         PlacingIf(std::ranges::any_of(topology.members, &TopologyMember::weight_to_be), kNoNode));
   }
 
@@ -224,11 +271,32 @@ struct Effects {
       member.gone = false;
     });
     changed.planned_n.reset();
+    changed.planned_rules.reset();
     return changed;
   }
 };
 
 }  // namespace
+
+size_t CountOwnersToBe(const Topology& topology) {
+  return static_cast<size_t>(std::ranges::count_if(topology.members, [&](const auto& member) {
+    return member.region == topology.home && member.weight_to_be() > 0;
+  }));
+}
+
+const std::vector<TagRule>& RulesToBe(const Topology& topology) {
+  if (topology.planned_rules) return *topology.planned_rules;
+  return (topology.tagging.change ? topology.tagging.change->next : topology.tagging.current).rules;
+}
+
+Topology WithLearnt(const Topology& topology, const std::vector<TagRule>& learnt) {
+  std::vector<TagRule> rules = RulesToBe(topology);
+  for (const TagRule& rule : learnt) {
+    if (rules.size() < kMaxTagRules && !HasRuleLike(rules, rule)) rules.push_back(rule);
+  }
+  const bool adds = rules != RulesToBe(topology) && !topology.tagging.change;
+  return adds ? WithPlannedRules(topology, rules) : topology;
+}
 
 MemberChange Pinned(MemberChange change, const Topology& topology) {
   if (auto* const cancel = std::get_if<CancelPlan>(&change))

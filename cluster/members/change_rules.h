@@ -1,11 +1,12 @@
 // The changes of the members that an operator can ask for: when each is refused, and which topology
-// it gives. The functions change nothing themselves. The *plan* consists of the planned weights and
-// the planned N in the topology, which take effect with CommitPlan.
+// it gives. The functions change nothing themselves. The *plan* consists of the planned weights, N
+// and tag rules in the topology, which take effect with CommitPlan.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "cluster/members/roster.h"
 #include "cluster/ring/topology.h"
@@ -13,7 +14,17 @@
 namespace cartwheel::cluster {
 
 // Carries out the plan, and lets halted moves go on.
-struct CommitPlan {};
+struct CommitPlan {
+  std::vector<TagRule> learnt{};  // tag rules that join the plan first
+};
+// Plans the rule in the place of one for the same keys, or else as the last one.
+struct AddTagRule {
+  TagRule rule;
+};
+// Plans that the rule for the same keys goes.
+struct DeleteTagRule {
+  TagRule rule;
+};
 // Takes out a member that is away or owns nothing. The data that only it holds are given up.
 struct ForgetMember {
   NodeId node = kNoNode;
@@ -48,8 +59,16 @@ struct MoveHome {
 struct CancelPlan {
   bool halts = false;  // true to halt the moves, false to drop the plan; Pinned sets it
 };
-using MemberChange = std::variant<CommitPlan, ForgetMember, LeaveCluster, ReweightMember,
-                                  ReplaceMember, SetCopies, MoveHome, CancelPlan>;
+using MemberChange =
+    std::variant<CommitPlan, ForgetMember, LeaveCluster, ReweightMember, ReplaceMember, SetCopies,
+                 MoveHome, CancelPlan, AddTagRule, DeleteTagRule>;
+
+// Returns how many members of the home have a share after the plan.
+size_t CountOwnersToBe(const Topology& topology);
+// Returns the tag rules after the plan, and after a change that is under way.
+const std::vector<TagRule>& RulesToBe(const Topology& topology);
+// Returns `topology` with those of the rules in its plan that are new and have room.
+Topology WithLearnt(const Topology& topology, const std::vector<TagRule>& learnt);
 
 // Returns the change with the fields filled in that depend on the present topology. So the change
 // means the same when it is proposed again on a later topology.

@@ -37,6 +37,14 @@ std::string Membership::Recover(int64_t now_us) {
   return reason;
 }
 
+void Membership::ProposeTagging(uint64_t epoch, const Tagging& next, int64_t now_us) {
+  if (!agreed_.IsReadyToPropose() || agreed_.known().topology.tagging.epoch != epoch) return;
+  Topology topology = agreed_.known().topology;
+  topology.tagging = next;
+  agreed_.Propose(std::move(topology), now_us);
+  Settle(now_us);
+}
+
 // ---- from other nodes
 
 JoinReply Membership::OnRequest(const JoinRequest& request, const std::string& from_host,

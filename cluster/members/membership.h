@@ -54,6 +54,7 @@ class Membership {
   const MoveDriver& moves() const { return moves_; }
   const RecoveryDriver& recovery() const { return recovery_; }
   const ChangeDriver& changes() const { return changes_; }
+  Admission& admission() { return admission_; }
 
   // --- From an operator. Request and Recover return why they refuse, or "" if they do not.
 
@@ -62,6 +63,10 @@ class Membership {
   std::string Request(const MemberChange& change, int64_t now_us);
   std::string Recover(int64_t now_us);
   void SetLevels(const Levels& levels) { context_.options.levels = levels; }
+
+  // Proposes the next step of a Retagging, unless the known record has another step than that of
+  // `epoch`, or another proposal is under way. The caller repeats it until the step has changed.
+  void ProposeTagging(uint64_t epoch, const Tagging& next, int64_t now_us);
 
   // --- From other nodes
 

@@ -179,7 +179,8 @@ std::optional<Topology> MoveDriver::NextStep(const MemberStates& states) {
                             .levels = context_.options.levels};
   auto next = NextMoves(agreed_.known().topology, OwnersToBe(), states, options);
   const bool is_old = move_target_->epoch < agreed_.known().record.epoch;
-  if (next || !agreed_.known().topology.moves.empty() || !is_old) return next;
+  const Topology& topology = agreed_.known().topology;
+  if (next || !topology.moves.empty() || topology.tagging.change || !is_old) return next;
   move_target_.reset();
   return NextMoves(agreed_.known().topology, OwnersToBe(), states, options);
 }

@@ -371,7 +371,7 @@ bool IsSettled(const Topology& topology) {
   const bool somebody_leaves = std::ranges::any_of(
       topology.members, [&](const TopologyMember& member) { return HasLeft(topology, member); });
   return topology.moves.empty() && !somebody_leaves && topology.former_home.empty() &&
-         TargetOf(topology) == topology.owners;
+         !topology.tagging.change && TargetOf(topology) == topology.owners;
 }
 
 OwnerTable TargetOf(const Topology& topology) {
@@ -399,6 +399,11 @@ std::optional<Topology> NextMoves(const Topology& topology, const OwnerTable& ta
   Topology next = topology;
   if (!std::exchange(next.former_home, {}).empty())
     return HasHomeArrived(round) ? std::optional(next) : std::nullopt;
+  // Keys get their tags before their partitions part, unless that is stuck or copies are missing.
+  const std::optional<Retagging>& retagging = topology.tagging.change;
+  if (retagging && retagging->trouble.empty() && topology.moves.empty() &&
+      std::ranges::none_of(topology.members, &TopologyMember::gone))
+    return std::nullopt;
   const bool may_begin = topology.halt.empty() || topology.halt == kCancelled;
   const bool moves_as_one = may_begin && somebody_owns && MoveAsOne(topology, target);
   bool changes = GoOn(round, moves_as_one, next);

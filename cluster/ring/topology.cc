@@ -21,6 +21,7 @@ constexpr uint8_t kTopologyFormatOfMd5 = 4;
 // read all topologies without such a plan.
 constexpr uint8_t kFormatWithPlannedN = 2;
 constexpr uint8_t kFormatWithRegions = 4;  // added to the format number only if a region is named
+constexpr uint8_t kFormatWithTags = 8;
 constexpr uint64_t kNoPlace = 0xffff;
 // The largest epoch that is decoded. No cluster makes so many changes, and adding to such an epoch
 // does not overflow.
@@ -264,6 +265,13 @@ void ClearAddress(Topology& topology, const TopologyMember& member, Placing plac
   }
 }
 
+void TakeTags(Topology& topology, ByteReader& in) {
+  topology.tagging = TakeTagging(in);
+  const uint8_t plans = in.U8();
+  in.Require(plans == 0 ? !topology.tagging.empty() : plans == 1 && !topology.tagging.change);
+  if (plans == 1) topology.planned_rules = TakeRules(in);
+}
+
 }  // namespace
 
 std::string Text(const NodeAddress& address) {
@@ -349,7 +357,7 @@ Topology Without(const Topology& before, NodeId node, Placing placing) {
 }
 
 bool HasPlan(const Topology& topology) {
-  return topology.planned_n ||
+  return topology.planned_n || topology.planned_rules ||
          std::ranges::any_of(topology.members, [](const TopologyMember& member) {
            return member.planned_weight.has_value();
          });
@@ -359,6 +367,8 @@ Topology Planned(const Topology& before, Placing placing) {
   Topology after = before;
   after.halt.clear();
   after.n = std::exchange(after.planned_n, std::nullopt).value_or(after.n);
+  if (auto rules = std::exchange(after.planned_rules, std::nullopt))
+    after.tagging.change = Retagging{.next = {*std::move(rules)}};
   if (placing == Placing::kAtOnce) {
     std::erase_if(after.members,
                   [](const TopologyMember& member) { return member.weight_to_be() == 0; });
@@ -372,6 +382,7 @@ Topology Planned(const Topology& before, Placing placing) {
 }
 
 void StampEpochs(const Topology& before, Topology& next, uint64_t epoch) {
+  if (next.tagging != before.tagging && !next.tagging.empty()) next.tagging.epoch = epoch;
   std::vector<const Move*> moves(kPartitions);
   for (const Move& move : before.moves) moves[move.partition] = &move;
   std::vector<bool> changes(kPartitions);
@@ -398,8 +409,9 @@ std::string EncodeTopology(const Topology& topology) {
   const uint8_t format =
       topology.ring_hash == RingHash::kMd5 ? kTopologyFormatOfMd5 : kTopologyFormat;
   const bool names_regions = NamesRegions(topology);
+  const bool has_tags = !topology.tagging.empty() || topology.planned_rules;
   out.U8(format + (topology.planned_n ? kFormatWithPlannedN : 0) +
-         (names_regions ? kFormatWithRegions : 0));
+         (names_regions ? kFormatWithRegions : 0) + (has_tags ? kFormatWithTags : 0));
   out.U64(topology.cluster_id).U8(topology.n);
   if (topology.planned_n) out.U8(*topology.planned_n);
   out.Varint(topology.members.size());
@@ -420,16 +432,24 @@ std::string EncodeTopology(const Topology& topology) {
   out.Varint(topology.moves.size());
   for (const Move& move : topology.moves) Append(move, places, out);
   out.Bytes(topology.halt);
+  if (!has_tags) return bytes;
+  AppendTagging(topology.tagging, out);
+  out.U8(topology.planned_rules ? 1 : 0);
+  if (topology.planned_rules) AppendRules(*topology.planned_rules, out);
   return bytes;
 }
 
 std::expected<Topology, std::string> DecodeTopology(std::string_view bytes) {
   ByteReader in(bytes);
   uint8_t format = in.U8();
-  if (in.ok() && format > kTopologyFormatOfMd5 + kFormatWithPlannedN + kFormatWithRegions) {
+  constexpr uint8_t kLastWithoutTags =
+      kTopologyFormatOfMd5 + kFormatWithPlannedN + kFormatWithRegions;
+  if (in.ok() && format > kLastWithoutTags + kFormatWithTags) {
     return std::unexpected("a topology of a later version, format " + std::to_string(format));
   }
   in.Require(format >= kTopologyFormat);
+  const bool has_tags = format > kLastWithoutTags;
+  if (has_tags) format -= kFormatWithTags;
   const bool names_regions = format > kTopologyFormatOfMd5 + kFormatWithPlannedN;
   if (names_regions) format -= kFormatWithRegions;
   const bool plans_n = format > kTopologyFormatOfMd5;
@@ -451,6 +471,7 @@ std::expected<Topology, std::string> DecodeTopology(std::string_view bytes) {
   topology.moves = TakeMoves(topology, in);
   topology.halt = in.Bytes();
   in.Require(topology.halt.size() <= kMaxHaltBytes && IsPrintable(topology.halt));
+  if (has_tags) TakeTags(topology, in);
   in.Require(in.empty());
   if (!in.ok()) return std::unexpected("an ill-formed topology");
   return topology;

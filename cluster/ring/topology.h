@@ -3,7 +3,7 @@
 // encoded topology for each epoch:
 //
 //   u8  format: 3, or 4 if keys are placed by MD5; plus 2 while another N is planned; plus 4 if
-//       there are regions
+//       there are regions; plus 8 if there are tag rules, or some are planned
 //   u64 cluster id, u8 N, u8 planned N if there is one
 //   varint number of members, by ascending id; for each: u64 id, varint + bytes host, u16 port,
 //       varint + bytes zone, varint weight, varint planned weight + 1 (0 without a plan), u8 gone
@@ -14,6 +14,7 @@
 //   varint number of moves, by ascending partition; for each: u16 partition, u8 step, u8 number of
 //       new owners, and for each of these its u16 index in the list of members
 //   varint + bytes the reason why moves are halted (Topology::halt)
+//   with tag rules: as AppendTagging writes them, u8 whether rules are planned, and these rules
 //
 // Integers are little endian.
 #pragma once
@@ -28,6 +29,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/base/ring_hash.h"
 #include "cluster/ring/ring.h"
+#include "cluster/ring/tag_rules.h"
 
 namespace cartwheel::cluster {
 
@@ -82,6 +84,9 @@ struct Topology {
   // The previous home while the home is changing, and otherwise empty. During that change the new
   // home gets the decisions of the previous home, and makes no decisions itself.
   std::string former_home{};
+  Tagging tagging{};
+  // The tag rules that the plan sets, if it changes them. None are planned during a Retagging.
+  std::optional<std::vector<TagRule>> planned_rules{};
 
   bool operator==(const Topology&) const = default;
 };
@@ -114,7 +119,7 @@ Topology With(const Topology& before, const std::vector<TopologyMember>& members
 // member that still owns a partition is not removed yet: it gets weight 0 and is marked as gone.
 Topology Without(const Topology& before, NodeId node, Placing placing = Placing::kAtOnce);
 
-// Whether another N or another weight of a member is planned, and the plan is not carried out yet.
+// Whether another N, another weight of a member or other tag rules are planned.
 bool HasPlan(const Topology& topology);
 // Returns `before` with its plan carried out and `halt` cleared. At least one member must have a
 // weight afterwards. With kByMoves a member that leaves stays in the list, with weight 0, until it
@@ -122,7 +127,8 @@ bool HasPlan(const Topology& topology);
 Topology Planned(const Topology& before, Placing placing = Placing::kAtOnce);
 
 // Sets `epoch` in `next` for each partition whose set of owners or whose move differs from
-// `before`. If a move of the home begins or ends, every partition gets the epoch.
+// `before`. If a move of the home begins or ends, every partition gets the epoch. So does
+// `next.tagging` if it differs.
 void StampEpochs(const Topology& before, Topology& next, uint64_t epoch);
 
 // The most bytes of Topology::halt. That text must be printable ASCII.

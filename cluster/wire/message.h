@@ -19,6 +19,7 @@
 #include "cluster/wire/message_kind.h"
 #include "cluster/wire/owner_talk.h"
 #include "cluster/wire/repair_messages.h"
+#include "cluster/wire/tag_messages.h"
 
 namespace cartwheel::cluster {
 

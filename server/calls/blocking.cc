@@ -20,7 +20,7 @@ bool Blocking::Work(cluster::Time now) {
 
 void Blocking::Do(KeyWaits::Try& output, cluster::Time now) {
   const std::vector<std::string_view> args(output.args.begin(), output.args.end());
-  router_.BeginDecision(ForWait{output.wait}, *output.command, args, output.options, now);
+  router_.BeginLater(ForWait{output.wait}, *output.command, args, output.options, now);
 }
 
 void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {

@@ -125,7 +125,12 @@ ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replic
 // ---- the order of one client's calls
 
 bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
+  if (holds_until_us_ != INT64_MAX && NeedsPausedKey(session, command, args)) {
+    clients_.Hold(session, Postponed{});
+    return true;
+  }
   if (session.replies.awaited() == 0) return false;
+  args = stored_.Of(command, args, session.database).value_or(args);
   // While the reply queue has a barrier, the client's push messages wait behind that barrier. A
   // slow reply between these pushes would delay the later ones. So the command waits, unless it is
   // one that a subscriber may send.
@@ -138,6 +143,40 @@ bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args a
   return true;
 }
 
+bool ClusterCalls::NeedsPausedKey(const Session& session, const Command& command, Args args) {
+  if (!command.HasTrait(kRunsQueue)) return !stored_.Of(command, args, session.database);
+  const auto is_paused = [&](const WatchedKey& watched) {
+    return member_.tagging().IsPaused({session.database, watched.key});
+  };
+  return std::ranges::any_of(session.transaction.watched, is_paused) ||
+         std::ranges::any_of(session.transaction.queue, [&](const QueuedCommand& queued) {
+           return NeedsPausedKey(session, *queued.command, queued.views());
+         });
+}
+
+// Commands wait for each step of a batch so long that another member can take it over.
+void ClusterCalls::FollowTagging(Now now) {
+  const cluster::Tagging& tagging = member_.tagging();
+  const int64_t step_us = driver_.LongestRetaggingStep();
+  tagging_epoch_ = tagging.epoch;
+  holds_until_us_ = tagging.has_pause() ? now.monotonic_us + 3 * step_us : INT64_MAX;
+  router_.attempts().SetPatience(tagging.has_pause() ? holds_until_us_
+                                                     : now.monotonic_us + step_us);
+  clients_.WakeAt(now.monotonic_us);
+  blocking_.waits().Follow(tagging);
+}
+
+ClusterCalls::Mark ClusterCalls::MarkCalls() const {
+  return {coordinator_.calls().next_id(), router_.forwarder().next_number()};
+}
+
+bool ClusterCalls::HaveRun(const Mark& mark) const {
+  const auto is_before = [&](const auto& call) { return call.first < mark.coordinated; };
+  return std::ranges::none_of(coordinator_.calls().all(), is_before) &&
+         !router_.forwarder().HasCallBefore(mark.forwarded) && !router_.awaits_long_reply() &&
+         !fan_out_.has_walks();
+}
+
 // Returns whether the command must wait for the client's earlier calls. As a rule, an update that
 // is under way delays only the commands and transactions that use one of its keys.
 bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& command, Args args) {
@@ -147,6 +186,7 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
     const auto must_follow = [&](const QueuedCommand& queued) {
       // A script may use keys that it has not declared, so it waits for every update.
       return (IsBlock(*queued.command) && updates_any) ||
+             (session.seen.is_asking() && !member_.tagging().empty()) ||  // these are client names
              MustFollowEarlier(session, *queued.command, queued.views());
     };
     return (!session.transaction.watched.empty() && updates_any) ||
@@ -242,6 +282,9 @@ void ClusterCalls::RunBlock(Session& session, const Command& block, Args args,
 
 void ClusterCalls::Begin(Session& session, const Command& command, Args args,
                          const Command* counted_as, Now now) {
+  const std::optional<Args> stored = stored_.Of(command, args, session.database);
+  if (!stored) return results_.push_back({Reserve(session, counted_as), ErrorReply(kKeysPaused)});
+  args = *stored;
   const cluster::Time time = driver_.TimeOf(now);
   CallOptions options = OptionsOf(session);
   options.session = &session.seen;
@@ -342,6 +385,8 @@ void ClusterCalls::NoteReadsElsewhere(Session& session, Args args) {
 
 void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceRequest request,
                         Now now) {
+  if (member_.tagging().has_pause()) return session.writer().Error(kKeysPaused.text);
+  request.SetBatches(member_.tagging().batches);
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
                          request.kind == WalkKind::kKeys;
   const bool is_surveyed =
@@ -391,9 +436,11 @@ void ClusterCalls::Watch(Session& session, const Command& command, Args keys, No
       args.push_back(key);
   }
   if (args.size() == 1) return session.writer().Ok();
-  if (args.size() == 2 && WatchLocally(session, args, now)) return;
+  const std::optional<Args> stored = stored_.Of(*FindCommand(args[0]), args, session.database);
+  if (!stored) return results_.push_back({Reserve(session, &command), ErrorReply(kKeysPaused)});
+  if (args.size() == 2 && WatchLocally(session, *stored, now)) return;
   const CallOptions options{.database = session.database, .levels = session.present_levels()};
-  fan_out_.Scatter(Reserve(session, &command), *FindCommand(args[0]), args, options,
+  fan_out_.Scatter(Reserve(session, &command), *FindCommand(args[0]), *stored, options,
                    driver_.TimeOf(now));
   AwaitAll(session);
 }
@@ -531,6 +578,10 @@ void ClusterCalls::OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now)
 void ClusterCalls::Tick(Now now) {
   if (now.monotonic_us < NextDeadline()) return;
   const cluster::Time time = driver_.TimeOf(now);
+  if (now.monotonic_us >= holds_until_us_) {
+    holds_until_us_ = INT64_MAX;
+    clients_.WakeAt(now.monotonic_us);
+  }
   router_.OnTime(time);
   blocking_.OnTime(time);
   forwarded_.OnTime(time);
@@ -539,7 +590,7 @@ void ClusterCalls::Tick(Now now) {
 int64_t ClusterCalls::NextDeadline() const {
   if (!results_.empty()) return 0;
   return std::min({router_.NextDeadline(), blocking_.NextDeadline(), forwarded_.NextDeadline(),
-                   coordinator_.NextDeadline()});
+                   coordinator_.NextDeadline(), holds_until_us_});
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {
@@ -548,6 +599,7 @@ void ClusterCalls::Committed(bool committed, Now now) {
     results_.shrink_to_fit();
     delivered_.shrink_to_fit();
   }
+  if (tagging_epoch_ != member_.tagging().epoch) FollowTagging(now);
   coordinator_.OnCommit(committed);
   forwarded_.Committed(committed);
   router_.Committed(driver_.TimeOf(now));
@@ -639,8 +691,11 @@ void ClusterCalls::EndSpanning(uint64_t decision, Reply reply, cluster::Time now
     return results_.push_back({ForDecision{decision}, std::move(reply)});
   const DecisionAttempts::Decision kept = *found;
   router_.attempts().Answered(decision, Status::kRetry, /*may_retry=*/false, now.monotonic_us);
-  std::vector<std::string_view> args;
-  kept.args.List(args);
+  std::vector<std::string_view> words;
+  kept.args.List(words);
+  const std::optional<Args> stored = stored_.OfKept(*kept.command, words, kept.options.database);
+  if (!stored) return results_.push_back({kept.client, ErrorReply(kKeysPaused)});
+  const Args args = *stored;
   KeyIndexesOf(*kept.command, args, key_indexes_);
   const Router::Route route = router_.RouteApart(*kept.command, args, key_indexes_, kept.options);
   if (route.kind == Router::Route::Kind::kByKey)

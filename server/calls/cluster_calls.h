@@ -71,6 +71,16 @@ class ClusterCalls final : public Calls {
   // write may get, the command runs again without a block.
   void EndSpanning(uint64_t decision, Reply reply, cluster::Time now);
 
+  // ---- for a change of the tag rules (server/tags/)
+
+  struct Mark {
+    CallId coordinated;
+    uint64_t forwarded;
+  };
+  Mark MarkCalls() const;
+  // Whether all calls have run that were under way here at the mark.
+  bool HaveRun(const Mark& mark) const;
+
   // ---- replies
 
   // Fills the place that ReplyQueue::ReserveBarrier has reserved, so that the replies and pushes
@@ -106,6 +116,8 @@ class ClusterCalls final : public Calls {
   void BeginWait(Session& session, cluster::CopiesWait::Terms terms, Now now);
   void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
              Now now);
+  bool NeedsPausedKey(const Session& session, const Command& command, Args args);
+  void FollowTagging(Now now);
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
   bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
   bool PassesProbes(Session& session, const Command& command, Args args);
@@ -138,6 +150,9 @@ class ClusterCalls final : public Calls {
   FanOut fan_out_;
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
   CopyChecks checks_{driver_.node(), results_};
+  StoredArgs stored_{member_.tagging()};
+  uint64_t tagging_epoch_ = 0;
+  int64_t holds_until_us_ = INT64_MAX;  // set while commands wait for paused keys
   size_t results_of_turn_ = 0;
   cluster::Slack slack_;             // says when to shrink the buffers of results_ and delivered_
   CallResults delivered_;            // scratch, reused

@@ -149,6 +149,7 @@ class CallTable {
   }
   CoordinatedCall& at(CallId id) const { return *calls_.at(id); }
   const auto& all() const { return calls_; }
+  CallId next_id() const { return next_id_; }
 
   // Returns the atomic block that is running or paused, or nullptr if there is none. If
   // Coordinator::NextBlock returns more blocks meanwhile, this stays the first one.

@@ -10,6 +10,7 @@
 
 #include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
+#include "server/execute/stored_args.h"
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
@@ -71,6 +72,8 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
   if (call.options.levels.writes_in_home && call.ordering != Ordering::kNone &&
       &ring.own_region() != &ring.home_region())
     return call.Fail(ErrorReply(kNoHomeForWrites));
+  if (executor_.tagging().has_pause() && UsesUnnamedKeys(*call.command, call.args))
+    return call.Fail(ErrorReply(kKeysPaused));
   if (IsBlock(*call.command)) {
     call.access = Access::kUpdate;
     std::vector<size_t> indexes;

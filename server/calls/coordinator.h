@@ -128,6 +128,7 @@ class Coordinator {
 
   Holds& holds() { return holds_; }
   const CallCounts& counts() const { return counts_; }
+  const CallTable& calls() const { return calls_; }
   size_t calls_under_way() const { return calls_.all().size() + pending_.size(); }
   // Whether a call is under way that `gateway` has forwarded, and that arrived by `arrived_by_us`.
   bool HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) const;

@@ -26,7 +26,7 @@ std::optional<Origin> DecisionAttempts::Answered(uint64_t id, Status status, boo
   Decision& decision = found->second;
   const bool is_refused = status == Status::kRetry;
   taken_in_a_row_ = is_refused || status == Status::kUncertain ? 0 : taken_in_a_row_ + 1;
-  if (is_refused && may_retry && now_us < decision.until_us) {
+  if (is_refused && may_retry && (now_us < decision.until_us || now_us < patient_until_us_)) {
     if (!std::exchange(decision.was_refused, true)) ++refused_;
     due_.emplace_back(now_us + kAgainAfterUs, id);
     return std::nullopt;

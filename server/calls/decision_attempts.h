@@ -45,6 +45,9 @@ class DecisionAttempts {
   // Moves the end of each decision's time for attempts by `by_us`. Call it when a node was too busy
   // to answer for that long.
   void Postpone(int64_t by_us);
+  // Until this time commands wait for paused keys, and so no refusal is final.
+  void SetPatience(int64_t until_us) { patient_until_us_ = until_us; }
+  int64_t patient_until_us() const { return patient_until_us_; }
   bool empty() const { return decisions_.empty(); }
   std::optional<uint64_t> TakeDue(int64_t now_us);
   int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : due_.front().first; }
@@ -60,6 +63,7 @@ class DecisionAttempts {
   uint64_t next_id_ = 1;
   size_t refused_ = 0;  // how many of `decisions_` have been refused
   uint64_t taken_in_a_row_ = 0;
+  int64_t patient_until_us_ = 0;
 };
 
 }  // namespace cartwheel::server

@@ -34,6 +34,7 @@ class FanOut {
   void BeginWalk(const Origin& origin, const KeyspaceRequest& request, const CallOptions& options,
                  uint64_t random, cluster::Time now, std::vector<UnwrittenKey> unwritten = {});
   void Forget(const cluster::SessionContext& session);
+  bool has_walks() const { return !walks_.empty(); }
 
   void On(const ForGatherer& part, Reply reply);
   void On(const ForWalk& key, Reply reply, cluster::Time now);

@@ -267,6 +267,14 @@ void Forwarder::Forget(const cluster::SessionContext& session) {
   }
 }
 
+bool Forwarder::HasCallBefore(uint64_t number) const {
+  const auto is_before = [number](const Tracked& each) { return each.number < number; };
+  return std::ranges::any_of(sent_, [&](const auto& each) { return is_before(each.second); }) ||
+         std::ranges::any_of(lines_, [&](const auto& each) {
+           return std::ranges::any_of(each.second.waiting, is_before);
+         });
+}
+
 bool Forwarder::Awaits(cluster::NodeId coordinator) const {
   return std::ranges::any_of(
       sent_, [coordinator](const auto& each) { return each.second.call.to == coordinator; });

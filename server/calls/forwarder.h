@@ -92,6 +92,9 @@ class Forwarder {
 
   size_t size() const { return sent_.size(); }
   bool Awaits(cluster::NodeId coordinator) const;
+  // Calls are numbered in the order of Forward.
+  uint64_t next_number() const { return next_number_; }
+  bool HasCallBefore(uint64_t number) const;
 
  private:
   struct Window {

@@ -43,6 +43,7 @@ class Holds {
   // Returns the branches that have lost a key since the last call.
   std::vector<BranchId> TakeBroken() { return std::exchange(broken_, {}); }
   size_t size() const { return held_.size(); }
+  const KeyMap<Holder>& held() const { return held_; }
   size_t records() const { return records_.all().size(); }
 
   // ---- calls. Each check returns nullopt if the call may go on, and otherwise its next stage.

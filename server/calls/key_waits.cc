@@ -180,6 +180,18 @@ void KeyWaits::LookAgain(cluster::Time now) {
   }
 }
 
+void KeyWaits::Follow(const cluster::Tagging& tagging) {
+  for (auto& [id, wait] : waits_) {
+    for (size_t i = 0; i < wait.keys.size(); ++i) {
+      std::string name = tagging.StoredNameOf({wait.options.database, wait.keys[i]});
+      if (name == wait.keys[i]) continue;
+      if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, i, /*is_over=*/true));
+      wait.keys[i] = std::move(name);
+      if (wait.is_told) outputs_.emplace_back(TellOf(id, wait, i, /*is_over=*/false));
+    }
+  }
+}
+
 void KeyWaits::OnTime(cluster::Time now) {
   while (NextDeadline() <= now.monotonic_us) {
     const auto found = waits_.find(due_.extract(due_.begin()).value().second);

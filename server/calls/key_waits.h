@@ -24,6 +24,7 @@
 #include "cluster/base/time.h"
 #include "cluster/coordinator/routing.h"
 #include "cluster/record/session_context.h"
+#include "cluster/ring/tag_rules.h"
 #include "server/calls/call_options.h"
 #include "server/client/reply.h"
 #include "server/client/session.h"
@@ -74,6 +75,8 @@ class KeyWaits {
   // is about to stop, or when a node has come that may now coordinate keys. That node may lack
   // items that other owners have, and would then wake no client for them.
   void LookAgain(cluster::Time now);
+  // Takes the waits along whose keys have other stored names now.
+  void Follow(const cluster::Tagging& tagging);
   void OnTime(cluster::Time now);
   int64_t NextDeadline() const;
   // Ends the session's wait with `error`, or with a null reply if `error` is empty. An attempt that

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/base/stored_name.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/counts.h"
 #include "resp/reply_values.h"
@@ -115,7 +116,14 @@ KeyspaceWalk::Step KeyspaceWalk::TakePage() {
   if (request_.kind == WalkKind::kRandomKey) return TakeRandomKey();
   const bool enough = request_.kind == WalkKind::kScan &&
                       (looked_at_ >= request_.count || pages_ >= kMostScanPages);
-  return enough ? End() : NextPage();
+  if (!enough || list_.from >= list_.until) return NextPage();
+  if (request_.batches == 0) return End();
+  const cluster::ScanPlace rounded = list_.from - list_.from % KeyspaceRequest::kStampedPlaces;
+  if (rounded <= request_.cursor) return NextPage();
+  std::erase_if(found_,
+                [=](const std::string& key) { return cluster::PlaceOfKey(key) >= rounded; });
+  list_.from = rounded;
+  return End();
 }
 
 KeyspaceWalk::Step KeyspaceWalk::NextPage() {
@@ -150,11 +158,12 @@ KeyspaceWalk::Step KeyspaceWalk::End() {
   return Answer([this](resp::ReplyWriter& reply) {
     switch (request_.kind) {
       case WalkKind::kScan:
-        return ReplyPage(list_.from >= cluster::kEndPlace ? cluster::kEndPlace
-                                                          : CursorFor(request_.cursor, list_.from),
-                         found_, reply);
+        return ReplyPage(
+            list_.from >= cluster::kEndPlace ? cluster::kEndPlace : request_.CursorAt(list_.from),
+            found_, reply);
       case WalkKind::kKeys: return ReplyKeys(found_, reply);
-      case WalkKind::kRandomKey: return found_.empty() ? reply.Null() : reply.Bulk(found_.back());
+      case WalkKind::kRandomKey:
+        return found_.empty() ? reply.Null() : reply.Bulk(cluster::ClientNameOf(found_.back()));
       case WalkKind::kDbSize: return reply.Integer(0);
       case WalkKind::kNone:
       case WalkKind::kFlushDb:

@@ -28,9 +28,15 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
                               const CallOptions& options) {
   Route route = RouteApart(command, args, keys, options);
   const cluster::Routing& routing = node_.routing();
-  if ((keys.size() <= 1 && !IsBlock(command)) || routing.IsOneTeam() || !routing.MaySpan())
-    return route;
-  const bool has_teams = HasSeveralTeams(args, keys) || ReadsByPattern(command, args);
+  // The coordinator may find a paused key, so the command is kept for another attempt.
+  const bool has_rules = !tagging().empty();
+  const bool has_unnamed = has_rules && UsesUnnamedKeys(command, args);
+  if (route.kind == Route::Kind::kAtNode && (has_unnamed || (has_rules && IsBlock(command))))
+    route = {Route::Kind::kMaySpan, route.node};
+  const bool has_one_key = keys.size() <= 1 && !IsBlock(command) && !has_unnamed;
+  if (has_one_key || routing.IsOneTeam() || !routing.MaySpan()) return route;
+  const bool has_teams =
+      HasSeveralTeams(args, keys) || ReadsByPattern(command, args) || has_unnamed;
   const bool is_atomic =
       IsBlock(command) || route.kind == Route::Kind::kDecision ||
       (command.HasFlag(kWrite) && keys.size() <= kMostKeysOfBlock && routing.IsAllWellAtHome());
@@ -126,6 +132,20 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
 Coordinator::Begun Router::BeginDecision(const Origin& client, const Command& command, Args args,
                                          const CallOptions& options, cluster::Time now) {
   return Attempt(Keep(client, command, args, options, now), command, args, options, now);
+}
+
+void Router::BeginLater(const Origin& client, const Command& command, Args args,
+                        const CallOptions& options, cluster::Time now) {
+  AttemptKept(Keep(client, command, args, options, now), now);
+}
+
+void Router::AttemptKept(uint64_t id, cluster::Time now) {
+  const DecisionAttempts::Decision& decision = *attempts_.Find(id);
+  std::vector<std::string_view> args;
+  decision.args.List(args);
+  const auto stored = stored_.OfKept(*decision.command, args, decision.options.database);
+  if (!stored) return results_.push_back({ForDecision{id}, ErrorReply(kKeysPaused)});
+  Attempt(id, *decision.command, *stored, decision.options, now);
 }
 
 void Router::BeginKept(const Route& route, const Origin& client, const Command& command, Args args,
@@ -282,12 +302,7 @@ void Router::Postpone(int64_t by_us) {
 void Router::OnTime(cluster::Time now) {
   forwarder_.OnTime(now.monotonic_us);
   TakeLost(now);
-  while (const auto id = attempts_.TakeDue(now.monotonic_us)) {
-    const DecisionAttempts::Decision& decision = *attempts_.Find(*id);
-    std::vector<std::string_view> args;
-    decision.args.List(args);
-    Attempt(*id, *decision.command, args, decision.options, now);
-  }
+  while (const auto id = attempts_.TakeDue(now.monotonic_us)) AttemptKept(*id, now);
   LoseLongReplies(now, cluster::kNoNode);
 }
 

@@ -17,6 +17,7 @@
 #include "server/calls/decision_attempts.h"
 #include "server/calls/forwarder.h"
 #include "server/calls/long_replies.h"
+#include "server/execute/stored_args.h"
 #include "server/peers/node_driver.h"
 
 namespace cartwheel::server {
@@ -71,6 +72,9 @@ class Router {
                const cluster::SeenOfKeys* seen = nullptr);
   Coordinator::Begun BeginDecision(const Origin& client, const Command& command, Args args,
                                    const CallOptions& options, cluster::Time now);
+  // As BeginDecision, for a command whose keys may have other stored names by now.
+  void BeginLater(const Origin& client, const Command& command, Args args,
+                  const CallOptions& options, cluster::Time now);
   // Begins a call whose route is kSpans or kMaySpan. It is kept among the attempts().
   void BeginKept(const Route& route, const Origin& client, const Command& command, Args args,
                  const CallOptions& options, cluster::Time now);
@@ -99,6 +103,8 @@ class Router {
   const DecisionAttempts& attempts() const { return attempts_; }
   const Forwarder& forwarder() const { return forwarder_; }
   const Hops& hops() const { return hops_; }
+  const cluster::Tagging& tagging() const { return cluster_.tagging; }
+  bool awaits_long_reply() const { return long_receiver_.NextDeadline() != INT64_MAX; }
 
  private:
   Coordinator::Begun Send(cluster::NodeId coordinator, const Origin& origin, const Command& command,
@@ -106,6 +112,7 @@ class Router {
                           const cluster::SeenOfKeys* seen = nullptr);
   Coordinator::Begun Attempt(uint64_t decision, const Command& command, Args args,
                              const CallOptions& options, cluster::Time now);
+  void AttemptKept(uint64_t id, cluster::Time now);
   uint64_t Keep(const Origin& client, const Command& command, Args args, const CallOptions& options,
                 cluster::Time now);
   bool HasSeveralTeams(Args args, std::span<const size_t> keys) const;
@@ -125,6 +132,7 @@ class Router {
   DecisionAttempts attempts_;
   std::vector<uint64_t> spanning_;
   Hops hops_;
+  StoredArgs stored_{cluster_.tagging};
   std::vector<size_t> key_indexes_;  // scratch, reused
 };
 

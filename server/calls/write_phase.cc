@@ -125,9 +125,7 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView:
     plan.reserve(changes.size());
     for (const KeyView::Changed& changed : changes) {
       const auto key = keys.emplace(changed.ref, call.request.keys.size());
-      if (key.second) {  // the call lacks this key, as after a COPY to another database
-        if (call.step == nullptr && !parts_.holds.IsFree(changed.ref))
-          return call.Fail(ErrorReply(kHoldsLost));
+      if (key.second) {  // the call lacks this key, as the commit of a branch does
         call.request.keys.push_back(
             {changed.ref.database, call.request.more_keys.emplace_back(changed.ref.key)});
       }

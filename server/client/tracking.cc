@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/base/stored_name.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -74,7 +76,8 @@ void Tracking::ReadFeed(SessionId writer) {
   feed_.ReadFrom(position_, [&](const cluster::KeyEvent& event) {
     if (event.cause == cluster::Cause::kCommitFailed) return InvalidateAll();
     if (!event.names_key()) return VoidAll();
-    Invalidate(event.key, {event.cause == cluster::Cause::kWrite ? writer : 0, event.write});
+    Invalidate(cluster::ClientNameOf(event.key),
+               {event.cause == cluster::Cause::kWrite ? writer : 0, event.write});
   });
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "cluster/base/node_id.h"
+#include "cluster/base/stored_name.h"
 
 namespace cartwheel::server {
 
@@ -17,7 +18,9 @@ class UpdatingKeys {
  public:
   // Stands among the hashes while a script is under way, which may use any key.
   static constexpr uint64_t kKeysOfScript = 0;
-  static uint64_t HashOf(std::string_view key) { return std::hash<std::string_view>()(key); }
+  static uint64_t HashOf(std::string_view key) {
+    return std::hash<std::string_view>()(cluster::ClientNameOf(key));
+  }
 
   struct Updates {
     uint32_t calls = 0;

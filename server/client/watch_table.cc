@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/base/stored_name.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -69,8 +71,8 @@ void WatchTable::ReadFeed() {
       }
     };
     if (event.names_key()) {
-      if (const auto found = watchers_.find(event.ref()); found != watchers_.end())
-        tell(found->second);
+      const cluster::KeyRef ref{event.database, cluster::ClientNameOf(event.key)};
+      if (const auto found = watchers_.find(ref); found != watchers_.end()) tell(found->second);
       return;
     }
     for (const auto& [key, watchers] : watchers_) {

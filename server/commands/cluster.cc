@@ -105,19 +105,21 @@ bool SeesOnePrimary(const Session& session, const Config& config, const Member& 
          member.node().routing().IsOneTeam();
 }
 
-// Keys of this node's replica, `count` at most. On a ring of MD5 they can lie anywhere.
-std::vector<std::string> KeysIn(CommandContext& context, cluster::Replica& replica, Slot slot,
-                                size_t count) {
+// Keys of this node's replica, `count` at most. With MD5 or tag rules they can lie anywhere.
+std::vector<std::string> KeysIn(CommandContext& context, cluster::Replica& replica,
+                                const Member& member, Slot slot, size_t count) {
   constexpr size_t kPage = 256;
-  const bool is_spread = cluster::RingHashInUse() == cluster::RingHash::kMd5;
+  const bool is_spread =
+      cluster::RingHashInUse() == cluster::RingHash::kMd5 || !member.tagging().empty();
   const cluster::ScanPlace until =
       is_spread ? cluster::kEndPlace : cluster::PlaceOf(static_cast<Slot>(slot + 1), 0);
   std::vector<std::string> keys;
   for (cluster::ScanPlace from = is_spread ? 0 : cluster::PlaceOf(slot, 0);
        from < until && keys.size() < count;) {
     auto page = replica.List(context.session.database, from, until, kPage, context.now.unix_ms());
-    for (std::string& key : page.keys) {
-      if (cluster::RedisSlotOf(key) == slot) keys.push_back(std::move(key));
+    for (const std::string& stored : page.keys) {
+      const std::string_view key = cluster::ClientNameOf(stored);
+      if (cluster::RedisSlotOf(key) == slot) keys.emplace_back(key);
     }
     from = page.next;
   }
@@ -266,7 +268,8 @@ void ClusterCountKeysInSlot(CommandContext& context, cluster::Replica& replica,
                             const Member& member) {
   if (!InCluster(context, member)) return;
   if (const auto slot = TakeSlot(context, context.args[2])) {
-    context.reply.Integer(static_cast<int64_t>(KeysIn(context, replica, *slot, SIZE_MAX).size()));
+    context.reply.Integer(
+        static_cast<int64_t>(KeysIn(context, replica, member, *slot, SIZE_MAX).size()));
   }
 }
 
@@ -277,7 +280,7 @@ void ClusterGetKeysInSlot(CommandContext& context, cluster::Replica& replica,
   if (!slot) return;
   const auto count = ParseInteger(context.args[3]);
   if (!count || *count < 0) return context.reply.Error("ERR Invalid number of keys");
-  const auto keys = KeysIn(context, replica, *slot, static_cast<size_t>(*count));
+  const auto keys = KeysIn(context, replica, member, *slot, static_cast<size_t>(*count));
   context.reply.Array(keys.size());
   for (const std::string& key : keys) context.reply.Bulk(key);
 }

@@ -1,5 +1,5 @@
-// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, COPIES, HOME, PLAN, COMMIT, WAIT, CANCEL, FORGET
-// and RECOVER: which nodes are to hold what.
+// CLUSTER MEET, JOIN, LEAVE, REPLACE, REWEIGHT, COPIES, HOME, TAG, PLAN, COMMIT, WAIT, CANCEL,
+// FORGET and RECOVER: which nodes are to hold what.
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +16,8 @@
 #include "server/peers/node_driver.h"
 #include "server/peers/plan_report.h"
 #include "server/table/handlers.h"
+#include "server/tags/rule_proposals.h"
+#include "server/text/config_text.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -62,6 +64,31 @@ void ReplyUnless(CommandContext& context, const std::string& reason) {
   }
 }
 
+// Takes a pattern, with `has_tag` a tag, and perhaps DB and a number.
+std::optional<cluster::TagRule> ParseTagRule(Args words, bool has_tag, int databases) {
+  const size_t before_database = has_tag ? 2 : 1;
+  if (words.size() < before_database) return std::nullopt;
+  cluster::TagRule rule{std::string(words[0]), std::string(has_tag ? words[1] : "")};
+  words = words.subspan(before_database);
+  if (words.empty()) return rule;
+  const auto database =
+      words.size() == 2 && EqualsIgnoreCase(words[0], "db") ? ParseInteger(words[1]) : std::nullopt;
+  if (!database || *database < 0 || *database >= databases) return std::nullopt;
+  rule.database = static_cast<cluster::Database>(*database);
+  return rule;
+}
+
+void ReplyTagRules(const cluster::TagRules& rules, resp::ReplyWriter& reply) {
+  reply.Map(2);
+  reply.Bulk("rules");
+  reply.Array(rules.rules.size());
+  for (const cluster::TagRule& rule : rules.rules) reply.Bulk(RuleText(rule));
+  reply.Bulk("pinned");
+  reply.Array(rules.pinned.size());
+  for (const cluster::PinnedKey& key : rules.pinned)
+    reply.Bulk(QuoteWord(key.client_name) + " DB " + std::to_string(key.database));
+}
+
 }  // namespace
 
 void ClusterMeet(CommandContext& context, const Member& member) {
@@ -83,7 +110,8 @@ void ClusterJoin(CommandContext& context, const Member& member) {
   ReplyUnless(context, members->Meet(*address));
 }
 
-void ClusterPlan(CommandContext& context, const Config& config, const Member& member) {
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member,
+                 Oversight& oversight) {
   const MembershipDriver* const members = TakeMembers(context, member);
   const auto as_json = members == nullptr ? std::nullopt : TakeJsonWord(context);
   if (!as_json) return;
@@ -94,6 +122,7 @@ void ClusterPlan(CommandContext& context, const Config& config, const Member& me
       .bandwidth = config.cluster_move_bandwidth,
       .told = {},
       .levels = {.r = static_cast<uint8_t>(config.dyn_r), .w = static_cast<uint8_t>(config.dyn_w)}};
+  facts.learnt = oversight.proposals->ForPlan();
   for (const cluster::TopologyMember& member : topology->members) {
     const auto* const news = members->membership().roster().NewsOf(member.node);
     if (news != nullptr) facts.told[member.node] = {.keys = news->keys, .bytes = news->bytes};
@@ -111,6 +140,27 @@ void ClusterCopies(CommandContext& context, const Member& member) {
                                std::to_string(cluster::kMaxCopies));
   }
   ReplyUnless(context, members->Request(cluster::SetCopies{static_cast<uint8_t>(*n)}, context.now));
+}
+
+void ClusterTag(CommandContext& context, const Config& config, const Member& member) {
+  MembershipDriver* const members = TakeMembers(context, member);
+  if (members == nullptr) return;
+  const std::string verb = ToLower(context.args[2]);
+  const Args words = context.args.subspan(3);
+  if (verb == "list" && words.empty())
+    return ReplyTagRules(member.tagging().current, context.reply);
+  const bool has_tag = verb == "add" && !words.empty() && !words[0].contains("{*}");
+  const auto rule = ParseTagRule(words, has_tag, config.databases);
+  if (!rule || (verb != "add" && verb != "del")) {
+    return context.reply.Error(
+        "ERR CLUSTER TAG takes LIST, ADD pattern tag [DB number], or DEL pattern [DB number]; a "
+        "pattern with {*} takes no tag");
+  }
+  if (member.node().peers().status().may_have_release_03())
+    return context.reply.Error("ERR a member runs release 0.3, or has not answered yet");
+  ReplyUnless(context, verb == "add"
+                           ? members->Request(cluster::AddTagRule{*rule}, context.now)
+                           : members->Request(cluster::DeleteTagRule{*rule}, context.now));
 }
 
 void ClusterHome(CommandContext& context, const Member& member) {
@@ -139,14 +189,15 @@ void ClusterWait(CommandContext& context, const Member& member, Oversight& overs
       context.now);
 }
 
-void ClusterCommit(CommandContext& context, const Member& member) {
+void ClusterCommit(CommandContext& context, const Member& member, Oversight& oversight) {
   MembershipDriver* const members = TakeMembers(context, member);
   if (members == nullptr) return;
   const bool is_confirmed = context.args.size() > 2;
   if (context.args.size() > 3 || (is_confirmed && !EqualsIgnoreCase(context.args[2], "yes"))) {
     return context.reply.Error("ERR CLUSTER COMMIT takes YES, or nothing");
   }
-  ReplyUnless(context, members->Request(cluster::CommitPlan{}, context.now));
+  const cluster::CommitPlan commit{oversight.proposals->ForPlan().Rules()};
+  ReplyUnless(context, members->Request(commit, context.now));
 }
 
 // Of this node, or of the one that is named.

@@ -20,6 +20,7 @@
 #include "server/core/transfers.h"
 #include "server/execute/stored_items.h"
 #include "server/ops/encodings.h"
+#include "server/peers/member.h"
 #include "server/script/sha1.h"
 #include "server/table/handlers.h"
 #include "server/text/damaged_record.h"
@@ -47,8 +48,11 @@ void DebugSleep(CommandContext& context, Clients& clients, Pauses& pauses) {
   }
 }
 
-void DebugObject(CommandContext& context, const Config& config, cluster::Replica& replica) {
-  const cluster::KeyRef ref{context.session.database, context.args[2]};
+void DebugObject(CommandContext& context, const Config& config, cluster::Replica& replica,
+                 const Member& member) {
+  const std::string name =
+      member.tagging().StoredNameOf({context.session.database, context.args[2]});
+  const cluster::KeyRef ref{context.session.database, name};
   replica.page_work().FinishSweep(ref);
   const size_t bytes = replica.RecordBytes(ref);
   cluster::Loaded loaded;
@@ -74,11 +78,12 @@ std::string DigestOfValue(const cluster::Value& value, cluster::Collection& item
   return Sha1Hex(all);
 }
 
-void DebugDigestValue(CommandContext& context, cluster::Replica& replica) {
+void DebugDigestValue(CommandContext& context, cluster::Replica& replica, const Member& member) {
   constexpr size_t kDigits = 40;
   context.reply.Array(context.args.size() - 2);
   for (const std::string_view key : context.args.subspan(2)) {
-    const cluster::KeyRef ref{context.session.database, key};
+    const std::string name = member.tagging().StoredNameOf({context.session.database, key});
+    const cluster::KeyRef ref{context.session.database, name};
     replica.page_work().FinishSweep(ref);
     cluster::Loaded loaded;
     const auto value = replica.Load(ref, context.now.unix_ms(), loaded);

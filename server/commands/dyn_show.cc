@@ -113,7 +113,9 @@ void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t
 }  // namespace
 
 void DynKeyInfo(CommandContext& context, cluster::Replica& replica, const Member& member) {
-  const cluster::KeyRef ref{context.session.database, context.args[1]};
+  const std::string name =
+      member.tagging().StoredNameOf({context.session.database, context.args[1]});
+  const cluster::KeyRef ref{context.session.database, name};
   const int64_t now_ms = context.now.unix_ms();
   const size_t record_bytes = replica.RecordBytes(ref);
   resp::ReplyWriter& reply = context.reply;

@@ -26,6 +26,10 @@ bool Selects(const std::vector<std::string_view>& args) {
   return command != nullptr && command->HasTrait(kSelects);
 }
 
+bool LoadsUnnamedKeys(const Command& command, Args args) {
+  return command.parse != nullptr && UsesUnnamedKeys(command, args);
+}
+
 bool NeedsAllKeys(const std::vector<std::string_view>& args) {
   const Command* const command = FindByArgs(args);
   return command != nullptr && ArityMatches(*command, args.size()) && FindsKeys(*command, args);
@@ -82,7 +86,8 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   known_keys_.size() > kKeptKeys ? void(known_keys_ = decltype(known_keys_)())
                                  : known_keys_.clear();
   undeclared_names_.clear();
-  spans_ = has_written_through_ = overdue_ = false;
+  refusal_.reset();
+  has_written_through_ = overdue_ = false;
   began_us_ = telemetry_.lap_us();
   block_.Begin({options.database, options.protocol, options.user, options.caller, options.gateway},
                view_, now);
@@ -95,11 +100,11 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
 
 std::optional<BlockRunner::Ended> BlockRunner::TakeEnded(State state) {
   if (state == State::kPaused) return std::nullopt;
-  if (spans_ || !view_.spoiled_by().empty())
-    Abandon(spans_ ? std::string(kCrossSlot) : view_.spoiled_by());
+  if (refusal_ || !view_.spoiled_by().empty())
+    Abandon(refusal_ ? std::string(refusal_->text) : view_.spoiled_by());
   // The Lua code makes a script's reply, so no error of it means more than Status::kError.
   if (!ErrorTextOf(ended_.reply.bytes).empty()) ended_.reply.summary.status = Status::kError;
-  if (spans_) ended_.reply.summary.status = Status::kSpans;
+  if (refusal_) ended_.reply.summary.status = refusal_->status;
   return std::exchange(ended_, {});
 }
 
@@ -152,7 +157,7 @@ std::optional<BlockRunner::Ended> BlockRunner::Resume() {
 }
 
 BlockRunner::State BlockRunner::End(ScriptEngine::State state) {
-  if (state == ScriptEngine::State::kPaused && (!options_.may_pause || spans_)) {
+  if (state == ScriptEngine::State::kPaused && (!options_.may_pause || refusal_)) {
     paused_ = false;
     engine_->Kill();
     while (engine_->Resume(kSliceUs) == ScriptEngine::State::kPaused) {
@@ -194,7 +199,7 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
     args = InWordsOfTable(config_.renamed_commands, args, words);
   const Command* const command = args.empty() ? nullptr : FindByArgs(args);
   if (const std::string error = WhyNotCall(command, args); !error.empty()) {
-    if (!spans_) telemetry_.CountRefused(command, error);
+    if (!refusal_) telemetry_.CountRefused(command, error);
     return resp::ReplyWriter(reply, protocol).Error(error);
   }
   if (options_.keys && command->publishes()) {
@@ -216,7 +221,7 @@ void BlockRunner::Call(Args args, resp::Protocol protocol, std::string& reply) {
     now.unix_us += passed_us;
     now.monotonic_us += passed_us;  // the cluster's time follows this clock
   }
-  const bool finds_keys = options_.keys && ReadsByPattern(*command, args);
+  const bool finds_keys = options_.keys && LoadsUnnamedKeys(*command, args);
   if (finds_keys) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
   invoker_.Call(session_, *command, args, now);
   if (finds_keys) view_.TellLoads(nullptr);
@@ -239,9 +244,14 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
 
 // In a cluster: returns the error if the block may not use one of the command's keys, or "".
 std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
+  const std::optional<Args> stored = stored_.Of(command, args, session_.database);
+  if (!stored) {
+    Refuse(kKeysPaused);
+    return std::string(kKeysPaused.text);
+  }
   KeyIndexesOf(command, args, key_indexes_);
   for (const size_t index : key_indexes_) {
-    if (!TakeKey({session_.database, args[index]})) {
+    if (!TakeKey({session_.database, (*stored)[index]})) {
       return "ERR Script attempted to access keys that do not hash to the same slot: '" +
              std::string(args[index]) + "'";
     }
@@ -280,9 +290,13 @@ bool BlockRunner::TakeAllKeys() {
 // Ends the block without changes, so that its gateway runs it as a spanning block. Returns false,
 // and does nothing, beside a node of release 0.3.
 bool BlockRunner::Span() {
-  spans_ = member_.node().routing().MaySpan();
-  if (spans_) view_.Spoil(std::string(kCrossSlot));
-  return spans_;
+  if (member_.node().routing().MaySpan()) Refuse({kCrossSlot, Status::kSpans});
+  return refusal_.has_value();
+}
+
+void BlockRunner::Refuse(const Failure& refusal) {
+  if (!refusal_) refusal_ = refusal;
+  view_.Spoil(std::string(refusal.text));
 }
 
 // ---- SWAPDB
@@ -337,7 +351,11 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
 // has not declared, and this node may lack them.
 bool BlockRunner::TakeOtherKeys(const ForwardedTransaction& transaction) {
   for (const ForwardedTransaction::Watched& watched : transaction.watched) {
-    if (watched.ref.database != options_.database && !TakeKey(watched.ref)) return false;
+    const cluster::Database database = watched.ref.database;
+    if (executor_.tagging().IsPaused(watched.ref)) Refuse(kKeysPaused);
+    if (database != options_.database &&
+        !TakeKey({database, executor_.tagging().StoredNameOf(watched.ref)}))
+      return false;
   }
   const auto is_of_team = [this](const cluster::KeyRef& ref) {
     return member_.node().routing().AreOfOneTeam(options_.keys->front().key, ref.key);
@@ -360,7 +378,8 @@ BlockRunner::State BlockRunner::Abandon(std::string_view error) {
 }
 
 bool BlockRunner::IsUnchanged(const ForwardedTransaction::Watched& watched) {
-  return StateOfKey(replica_, watched.ref, now_.unix_ms()) == watched.state;
+  const std::string name = executor_.tagging().StoredNameOf(watched.ref);
+  return StateOfKey(replica_, {watched.ref.database, name}, now_.unix_ms()) == watched.state;
 }
 
 // The gateway of the transaction has checked and counted the command. SELECT changes `database`.
@@ -374,18 +393,16 @@ void BlockRunner::CallQueued(Args args, cluster::Database& database, std::string
     return resp::ReplyWriter(reply, options_.protocol).Error("ERR this node has no such command");
   }
   if (command->publishes()) return block_.Defer(args, options_.protocol, reply);
-  if (database != options_.database) {
-    KeyIndexesOf(*command, args, key_indexes_);
-    for (const size_t index : key_indexes_) TakeKey({database, args[index]});
-  }
+  if (database != options_.database || !executor_.tagging().empty()) WhyNotKeys(*command, args);
+  if (refusal_) return;
   if (IsBlock(*command)) {
     std::ignore = RunScript(*command, args);  // replies where the others do
     return;
   }
-  const bool reads_by_pattern = ReadsByPattern(*command, args);
-  if (reads_by_pattern) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
+  const bool finds_keys = LoadsUnnamedKeys(*command, args);
+  if (finds_keys) view_.TellLoads([this](const cluster::KeyRef& ref) { TakeKey(ref); });
   invoker_.CallUncounted(session_, *command, args, now_);
-  if (reads_by_pattern) view_.TellLoads(nullptr);
+  if (finds_keys) view_.TellLoads(nullptr);
   database = session_.database;
   block_.TakeOutput(reply);
 }

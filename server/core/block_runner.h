@@ -53,8 +53,10 @@ class BlockRunner final : ScriptHost {
     Lane lane{};
   };
   struct Ended {
-    Reply reply;                    // has Status::kSpans if the block needs keys of another team
-    bool is_error_counted = false;  // the reply is a command's error that was already counted
+    // Has Status::kSpans if the block needs keys of another team, and kRetry if it needs a paused
+    // key. The block has done nothing then.
+    Reply reply;
+    bool is_error_counted = false;      // the reply is a command's error that was already counted
     std::vector<StoredKey> undeclared;  // the keys that the block used besides Options::keys
     // One of these keys may be out of date in this replica. So the caller drops the reply and the
     // changes, brings the keys up to date, and runs the block again.
@@ -127,6 +129,7 @@ class BlockRunner final : ScriptHost {
   bool TakeKey(const cluster::KeyRef& ref);
   bool TakeAllKeys();
   bool Span();
+  void Refuse(const Failure& refusal);
   bool IsUnchanged(const ForwardedTransaction::Watched& watched);
 
   const Config& config_;
@@ -137,6 +140,7 @@ class BlockRunner final : ScriptHost {
   Telemetry& telemetry_;
   const Member& member_;
   std::unique_ptr<ScriptEngine> engine_;
+  StoredArgs stored_{executor_.tagging()};
   BlockSession block_;
   Session& session_ = block_.session();
 
@@ -148,7 +152,7 @@ class BlockRunner final : ScriptHost {
   bool overdue_ = false;              // a script in the transaction ran too long, and was ended
   bool has_written_through_ = false;  // some of the block's changes are in the replica already
   bool paused_ = false;
-  bool spans_ = false;  // the block needs keys of another team
+  std::optional<Failure> refusal_;  // why the block cannot run here and now
   Paused what_;
   Ended ended_;
   // Its keys, declared or not. This is filled when a script needs it.

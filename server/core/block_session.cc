@@ -1,5 +1,6 @@
 #include "server/core/block_session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/core/client_words.h"
@@ -31,7 +32,14 @@ ScriptEngine::State BlockSession::BeginScript(ScriptEngine& engine, const Comman
                                               Args args, const BlockArgs& parts, ScriptHost& host,
                                               int64_t slice_us, std::string& error) {
   const bool read_only = (command.flags & kReadOnly) != 0;
-  const ScriptEngine::Run run{.keys = parts.keys, .args = parts.rest, .protocol = client_.protocol};
+  std::vector<std::string_view> client_names;
+  if (std::ranges::any_of(parts.keys, cluster::IsTagged)) {
+    client_names.resize(parts.keys.size());
+    std::ranges::transform(parts.keys, client_names.begin(), cluster::ClientNameOf);
+  }
+  const ScriptEngine::Run run{.keys = client_names.empty() ? parts.keys : client_names,
+                              .args = parts.rest,
+                              .protocol = client_.protocol};
   const auto may_run = [&](const ScriptFlags& flags) {
     error = WhyNotRun(flags, read_only);
     read_only_ = read_only || flags.no_writes;
@@ -131,6 +139,7 @@ std::string BlockSession::WhyNotCall(const Command* command, Args args, bool has
       return std::string(error);
     }
   }
+  if (HasReservedKey(*command, args)) return std::string(kReservedKey);
   if (parts_.member.has_peers() && command->HasTrait(kNeedsReplica))
     return "ERR '" + std::string(command->name) + "' is not allowed from a script in a cluster";
   return {};
@@ -156,6 +165,7 @@ void BlockSession::Defer(Args args, resp::Protocol protocol, std::string& reply)
 }
 
 void BlockSession::Publish(Now now) {
+  if (!published_.empty()) FindUser();
   for (const auto& command : std::exchange(published_, {})) {
     const std::vector<std::string_view> args(command.begin(), command.end());
     parts_.invoker.CallUncounted(session_, *FindCommand(args[0]), args, now);

@@ -16,6 +16,7 @@
 #include "server/core/scripts.h"
 #include "server/core/sentinel.h"
 #include "server/core/transactions.h"
+#include "server/execute/stored_args.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
 #include "server/text/errors.h"
@@ -302,6 +303,7 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
   if (is_on_keys && member.has_peers()) {
     if (std::string error = member.WhyNotServing(); !error.empty()) return error;
   }
+  if (HasReservedKey(command, args)) return std::string(kReservedKey);
   if (const auto* const script = parts_.scripts.long_scripts().busy_with();
       script != nullptr && !RunsWhileBusy(command, args))
     return std::string(BusyError(script->is_function));

@@ -116,8 +116,9 @@ void Invoker::Track(const CommandContext& context) {
 }
 
 void Invoker::RunInView(CommandContext& context) {
-  const auto parsed =
-      executor_.Parse(context.command, context.args, context.session.database, request_);
+  const auto args = stored_.Of(context.command, context.args, context.session.database);
+  if (!args) return context.reply.Error(kKeysPaused.text);
+  const auto parsed = executor_.Parse(context.command, *args, context.session.database, request_);
   if (!parsed) return context.reply.Error(parsed.error());
   const cluster::Time now{.unix_ms = context.now.unix_ms(),
                           .monotonic_us = context.now.monotonic_us};

@@ -4,6 +4,7 @@
 
 #include "server/client/session.h"
 #include "server/execute/executor.h"
+#include "server/execute/stored_args.h"
 #include "server/table/handlers.h"
 #include "server/table/parts.h"
 
@@ -34,6 +35,7 @@ class Invoker {
 
   const Parts& parts_;
   Executor& executor_;
+  StoredArgs stored_{executor_.tagging()};
   OperationRequest request_;  // scratch, reused
 };
 

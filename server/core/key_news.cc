@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/base/stored_name.h"
 #include "server/peers/node_driver.h"
 
 namespace cartwheel::server {
@@ -38,8 +39,10 @@ void KeyNews::Publish(const Notice& notice) {
     audience_.PublishElsewhere(channel, message);
   };
   const uint32_t classes = config_.notify_keyspace_events;
-  if ((classes & kKeyspaceChannels) != 0) publish("__keyspace@", notice.key, notice.event.name);
-  if ((classes & kKeyeventChannels) != 0) publish("__keyevent@", notice.event.name, notice.key);
+  if ((classes & kKeyspaceChannels) != 0)
+    publish("__keyspace@", cluster::ClientNameOf(notice.key), notice.event.name);
+  if ((classes & kKeyeventChannels) != 0)
+    publish("__keyevent@", notice.event.name, cluster::ClientNameOf(notice.key));
 }
 
 // ---- tracking
@@ -56,7 +59,7 @@ void KeyNews::PassFeedOn() {
     cluster::ChangeFeed::Position position = from;
     feed_.ReadFrom(position, [&](const cluster::KeyEvent& event) {
       if (!event.names_key() || node.ring().Owns(peer, cluster::PartitionOfKey(event.key))) return;
-      changed.keys.push_back({event.key, event.write, event.database});
+      changed.keys.push_back({cluster::ClientNameOf(event.key), event.write, event.database});
       if (changed.keys.size() == kKeysInMessage) send();
     });
     if (!changed.keys.empty()) send();

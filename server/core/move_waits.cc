@@ -4,6 +4,7 @@
 
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
+#include "server/peers/plan_report.h"
 
 namespace cartwheel::server {
 
@@ -32,6 +33,7 @@ MoveWaits::Obstacle MoveWaits::FindObstacle() const {
     if (!member_.is_formed()) return {"this node is in no cluster yet"};
     if (membership.changes().is_changing()) return {"the members are agreeing on a change"};
     const cluster::Topology& topology = *membership.topology();
+    if (topology.tagging.change) return {RetaggingText(*topology.tagging.change)};
     if (!topology.halt.empty()) {
       return {"nothing is moved: " + topology.halt,
               topology.halt == cluster::kCancelled && !membership.moves().is_moving()};

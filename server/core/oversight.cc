@@ -3,11 +3,14 @@
 #include <utility>
 #include <variant>
 
+#include "server/tags/rule_proposals.h"
+
 namespace cartwheel::server {
 
 void Oversight::PeerUp(cluster::NodeId peer) {
   agreement.PeerUp(peer);
   readiness.PeerUp(peer);
+  if (proposals != nullptr) proposals->PeerUp(peer);
 }
 
 void Oversight::PeerDown(cluster::NodeId peer) {
@@ -38,6 +41,7 @@ void Oversight::Inspect(Now now) {
   move_waits.Inspect(now);
   members.Inspect(now);
   log.Inspect(now);
+  if (proposals != nullptr) proposals->Inspect(now.monotonic_us);
 }
 
 }  // namespace cartwheel::server

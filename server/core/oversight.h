@@ -13,6 +13,8 @@
 
 namespace cartwheel::server {
 
+class RuleProposals;
+
 struct Oversight {
   OptionAgreement& agreement;
   Pulse pulse;
@@ -21,6 +23,7 @@ struct Oversight {
   MoveWaits move_waits;
   MemberWatch members;
   ClusterLog log;
+  RuleProposals* proposals;  // nullptr unless the members can change
 
   void PeerUp(cluster::NodeId peer);
   void PeerDown(cluster::NodeId peer);

@@ -75,10 +75,14 @@ std::string RedirectionOf(const Member& member, cluster::Slot slot, const Sessio
 std::string WhatSendsElsewhere(const Member& member, const Session& session, const Command& command,
                                Args args) {
   SlotsOfKeys slots;
+  bool has_rule = false;  // then the key does not lie in the slot that the client knows
   std::vector<size_t> indexes;
   const auto add = [&](const Command& of, Args arguments) {
     KeyIndexesOf(of, arguments, indexes);
-    for (const size_t index : indexes) slots.Add(arguments[index]);
+    for (const size_t index : indexes) {
+      slots.Add(arguments[index]);
+      has_rule |= !member.tagging().Find({session.database, arguments[index]}).tag.empty();
+    }
   };
   add(command, args);
   if (command.HasTrait(kRunsQueue)) {
@@ -87,7 +91,7 @@ std::string WhatSendsElsewhere(const Member& member, const Session& session, con
     }
   }
   if (slots.several) return std::string(kCrossSlot);
-  if (!slots.slot || session.settings.asking) return {};
+  if (!slots.slot || has_rule || session.settings.asking) return {};
   if (session.settings.reads_anywhere && OnlyReads(session, command)) return {};
   return RedirectionOf(member, *slots.slot, session);
 }

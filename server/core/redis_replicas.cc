@@ -26,8 +26,9 @@ std::string RedisReplicas::Add(Session& session, Exporter& exporter, Dialer& dia
     position_ = store_.feed().end();
     gaps_ = news_.gaps();
   }
-  const Replica& replica =
-      all_.emplace_back(dialer, KeyMirrors(store_, config_, exporter.RandomDigits()), session, now);
+  const Replica& replica = all_.emplace_back(
+      dialer, KeyMirrors(store_, member_.tagging(), config_, exporter.RandomDigits()), session,
+      now);
   LogNotice("the Redis at " + replica.host + ':' + std::to_string(replica.port) +
             " becomes a replica of this node");
   audience_.SetHasReplicas(true);

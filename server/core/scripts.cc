@@ -114,6 +114,8 @@ bool Scripts::RunCoordinated(Now now) {
     traces_.BeginBlock(block->gateway);
     auto ended = blocks_.Run(*block->command, block->args, options, member_.ClusterTime(now));
     if (ended) {
+      if (spanning_->samples().WantsNext())
+        spanning_->samples().Add(block->keys, ended->undeclared);
       EndCoordinated(block->id, *std::move(ended), now);
     } else {
       paused_ = {.call = block->id};
@@ -132,9 +134,10 @@ void Scripts::RunBeforeNextRequest(Session& session, Now now) {
 void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   Coordinator& coordinator = cluster_->coordinator();
   const cluster::Time time = member_.node_driver().TimeOf(now);
-  const bool spans = ended.reply.summary.status == Status::kSpans;
-  traces_.EndBlock(ended.must_run_again || spans, now);
-  if (spans) return coordinator.AnswerBlock(call, std::move(ended.reply));
+  const Status status = ended.reply.summary.status;
+  const bool is_refused = status == Status::kSpans || status == Status::kRetry;
+  traces_.EndBlock(ended.must_run_again || is_refused, now);
+  if (is_refused) return coordinator.AnswerBlock(call, std::move(ended.reply));
   if (ended.must_run_again) {
     blocks_.ForgetView();  // releases any keys that the block holds
     return coordinator.AddKeys(call, ended.undeclared, time);

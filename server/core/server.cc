@@ -10,6 +10,7 @@
 #include "server/core/spanning_blocks.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/node_driver.h"
+#include "server/tags/tag_work.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -63,6 +64,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
       sentinel_(options_.config, member_, clients_),
+      tags_(NewTagWork()),
       oversight_{.agreement = agreement_,
                  .pulse = {options_.config, replica_, telemetry_, member_},
                  .reports = {options_.config, telemetry_, member_, clients_, option_changes_,
@@ -70,7 +72,8 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
                  .readiness = {member_, lifecycle_, upkeep_, now},
                  .move_waits = {member_, clients_},
                  .members = MemberWatch(member_),
-                 .log = ClusterLog(member_)},
+                 .log = ClusterLog(member_),
+                 .proposals = tags_ == nullptr ? nullptr : &tags_->proposals()},
       parts_{options_,  options_.config, replica_,       telemetry_,      clients_,
              member_,   access_,         tls_,           lifecycle_,      pauses_,
              room_,     *calls_,         cluster_calls_, blocks_,         functions_,
@@ -87,6 +90,15 @@ std::unique_ptr<Calls> Server::NewCalls() {
     return std::make_unique<ClusterCalls>(options_.config, member_, replica_, executor_, clients_,
                                           telemetry_, options_.seed);
   return std::make_unique<LocalCalls>(replica_, executor_, clients_, telemetry_, options_.seed);
+}
+
+std::unique_ptr<TagWork> Server::NewTagWork() {
+  if (member_.driver() == nullptr) return nullptr;
+  const TagWork::Parts parts{options_.config,    member_,
+                             replica_,           *cluster_calls_,
+                             spanning_->calls(), spanning_->samples()};
+  const auto exports = [this] { return transfers_.exporter.progress() != nullptr; };
+  return std::make_unique<TagWork>(parts, exports, options_.seed);
 }
 
 BlockSession::Parts Server::PartsOfBlocks() {
@@ -196,6 +208,8 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
     if (const auto* const port = told ? std::get_if<SentinelPort>(&*told) : nullptr)
       return sentinel_.LearnPort(peer, static_cast<uint16_t>(port->port));
     if (told) oversight_.OnTalk(peer, *std::move(told), now);
+  } else if (tags_ != nullptr) {
+    tags_->OnMessage(peer, message);
   }
 }
 
@@ -271,6 +285,7 @@ int64_t Server::NextDeadline() const {
 
 void Server::EndTurn(Now now) {
   AdvanceCalls(now);
+  if (member_.tagging().change) tags_->Work(now);
   const auto committed = Commit(now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
   option_changes_.FollowCopies();

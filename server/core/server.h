@@ -49,6 +49,8 @@
 
 namespace cartwheel::server {
 
+class TagWork;
+
 class Server {
  public:
   Server(ServerOptions options, cluster::Replica replica, Now now);
@@ -105,6 +107,7 @@ class Server {
 
  private:
   std::unique_ptr<Calls> NewCalls();
+  std::unique_ptr<TagWork> NewTagWork();
   BlockSession::Parts PartsOfBlocks();
   void AdvanceCalls(Now now);
   storage::Result<cluster::Replica::Committed> Commit(Now now);
@@ -141,6 +144,7 @@ class Server {
   Transfers transfers_;
   Saves saves_;
   Sentinel sentinel_;
+  std::unique_ptr<TagWork> tags_;  // if the members can change
   Oversight oversight_;
   Parts parts_;
 

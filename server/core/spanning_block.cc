@@ -1,6 +1,7 @@
 #include "server/core/spanning_block.h"
 
 #include <algorithm>
+#include <forward_list>
 #include <tuple>
 #include <utility>
 
@@ -22,8 +23,8 @@ constexpr int64_t kMostTimeLimits = 10;
 constexpr std::string_view kSpansTooLong =
     "ERR the script has held keys of several nodes for ten times lua-time-limit; nothing was done";
 constexpr std::string_view kCannotPause =
-    "ERR a script on keys of several nodes cannot call commands from a callback of string.gsub or "
-    "table.sort; nothing was done";
+    "ERR a script on keys of several nodes cannot call commands from a callback of C code, such "
+    "as the reader of load; nothing was done";
 
 }  // namespace
 
@@ -76,6 +77,7 @@ Task<Reply> SpanningBlock::MakeAttempts() {
   for (int attempts = 1;; ++attempts) {
     Reply reply = co_await BeginAttempt();
     std::optional<Reply> failure = co_await attempt_->End();
+    if (!failure && parts_.samples.WantsNext()) parts_.samples.Add({}, attempt_->keys());
     attempt_.reset();
     if (!failure) {
       parts_.executor.Announce(commands_->TakeNotices());
@@ -89,7 +91,9 @@ Task<Reply> SpanningBlock::MakeAttempts() {
     if (!has_lost_holds && !refused_at_us) refused_at_us = now_us;
     const bool goes_on = has_lost_holds
                              ? now_us < began_us + kDeadlinesForHolds * deadline_us
-                             : status == Status::kRetry && now_us < *refused_at_us + deadline_us &&
+                             : status == Status::kRetry &&
+                                   now_us < std::max(*refused_at_us + deadline_us,
+                                                     parts_.calls.patient_until_us()) &&
                                    (!is_plain || parts_.calls.routing().IsAllWellAtHome());
     if (!goes_on) {
       status = is_plain ? Status::kRetry : Status::kError;
@@ -147,8 +151,11 @@ Task<Reply> SpanningBlock::RunTransaction() {
 Task<bool> SpanningBlock::AreUnchanged(const ForwardedTransaction& transaction) {
   std::vector<Action> actions;
   actions.reserve(transaction.watched.size());
-  for (const ForwardedTransaction::Watched& watched : transaction.watched)
-    actions.push_back(Action::On(watched.ref, Action::Kind::kState));
+  std::forward_list<std::string> names;
+  for (const ForwardedTransaction::Watched& watched : transaction.watched) {
+    names.push_front(parts_.member.tagging().StoredNameOf(watched.ref));
+    actions.push_back(Action::On({watched.ref.database, names.front()}, Action::Kind::kState));
+  }
   const std::vector<Reply> states = co_await attempt_->Run(actions);
   co_return IsPlanted(Mutation::kIgnoresWatch) ||
       std::ranges::equal(states, transaction.watched, {}, &Reply::bytes,

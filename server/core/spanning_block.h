@@ -13,6 +13,7 @@
 #include "server/core/block_session.h"
 #include "server/spanning/block_commands.h"
 #include "server/spanning/engine_pool.h"
+#include "server/tags/block_samples.h"
 
 namespace cartwheel::server {
 
@@ -24,6 +25,7 @@ class SpanningBlock final : ScriptHost {
     BlockRunner& blocks;  // has the scripts and functions
     StepCalls& calls;
     EnginePool& engines;
+    BlockSamples& samples;
     const Now& now;  // the cluster's time of the present turn
   };
 

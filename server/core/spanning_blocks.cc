@@ -14,7 +14,7 @@ SpanningBlocks::SpanningBlocks(const BlockSession::Parts& parts, cluster::Replic
     : cluster_(calls),
       calls_(parts.config, calls),
       engines_(parts.telemetry.stopwatch()),
-      parts_{parts, replica, executor, blocks, calls_, engines_, now_},
+      parts_{parts, replica, executor, blocks, calls_, engines_, samples_, now_},
       branches_(parts.member.node(), replica, executor, calls.coordinator()),
       recovery_(replica, parts.member, calls_),
       random_state_(seed) {
@@ -24,7 +24,7 @@ SpanningBlocks::SpanningBlocks(const BlockSession::Parts& parts, cluster::Replic
 }
 
 bool SpanningBlocks::is_idle() const {
-  return running_.empty() && branches_.empty() && recovery_.is_idle();
+  return running_.empty() && branches_.empty() && recovery_.is_idle() && calls_.is_idle();
 }
 
 bool SpanningBlocks::Work(Now now) {

@@ -24,6 +24,8 @@ class SpanningBlocks {
   bool Work(Now now);
   int64_t NextDeadline() const;
   Branches& branches() { return branches_; }
+  StepCalls& calls() { return calls_; }
+  BlockSamples& samples() { return samples_; }
   void Forget(const cluster::SessionContext& session);
   // As SpanningBlock::Kill, for all blocks.
   bool Kill(bool function);
@@ -42,6 +44,7 @@ class SpanningBlocks {
   Now now_;
   StepCalls calls_;
   EnginePool engines_;
+  BlockSamples samples_;
   SpanningBlock::Parts parts_;
   Branches branches_;
   Recovery recovery_;

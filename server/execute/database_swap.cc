@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/base/stored_name.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
 
@@ -26,12 +27,13 @@ std::set<std::string> NamesIn(DatabasePair pair, cluster::Replica& replica, cons
     for (cluster::ScanPlace from = 0; from != cluster::kEndPlace;) {
       cluster::KeyPage page =
           replica.List(database, from, cluster::kEndPlace, kMostSwappedKeys, now_ms);
-      for (std::string& name : page.keys) names.insert(std::move(name));
+      for (const std::string& name : page.keys) names.emplace(cluster::ClientNameOf(name));
       from = page.next;
     }
   }
   for (const cluster::KeyRef& ref : view.keys()) {
-    if (ref.database == pair.first || ref.database == pair.second) names.emplace(ref.key);
+    if (ref.database == pair.first || ref.database == pair.second)
+      names.emplace(cluster::ClientNameOf(ref.key));
   }
   return names;
 }
@@ -62,7 +64,9 @@ std::expected<void, std::string> SwapDatabases(DatabasePair pair, cluster::Repli
   const std::set<std::string> names = NamesIn(pair, replica, view, now.unix_ms);
   std::string said;
   const auto run = [&](std::string_view name, SwapOp op) {
-    OperationRequest request{{{pair.first, name}, {pair.second, name}}, op};
+    const std::string first = executor.tagging().StoredNameOf({pair.first, name});
+    const std::string second = executor.tagging().StoredNameOf({pair.second, name});
+    OperationRequest request{{{pair.first, first}, {pair.second, second}}, op};
     said.clear();
     resp::ReplyWriter reply(said, resp::Protocol::kResp2);
     executor.Run(request, {.view = &view}, {.now = now}, reply);

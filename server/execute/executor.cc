@@ -18,9 +18,6 @@ namespace {
 constexpr std::string_view kTooManyZeros =
     "ERR the command needs all bytes of sparse strings that are longer than 1 GiB together";
 
-constexpr std::string_view kReservedKey =
-    R"(ERR keys that begin with "\xffcartwheel:block:{" are reserved for the server)";
-
 bool IsInParts(const std::optional<cluster::Value>& value) {
   return value && !value->is_plain();
 }
@@ -73,16 +70,18 @@ std::expected<void, std::string> Executor::Parse(const Command& command, Args ar
   request.keys.clear();
   if (!request.more_keys.empty()) request.more_keys.clear();
   for (const size_t index : key_indexes_) {
-    if (cluster::IsBlockRecord(args[index])) [[unlikely]]
-      return std::unexpected(std::string(kReservedKey));
     request.keys.push_back({database, args[index]});
   }
-  return command.parse(args,
-                       {.databases = config_.databases,
-                        .max_string_bytes = config_.proto_max_bulk_len,
-                        .hll_sparse_max_bytes = config_.hll_sparse_max_bytes,
-                        .identities = &identities_},
-                       request);
+  auto parsed = command.parse(args,
+                              {.databases = config_.databases,
+                               .max_string_bytes = config_.proto_max_bulk_len,
+                               .hll_sparse_max_bytes = config_.hll_sparse_max_bytes,
+                               .identities = &identities_},
+                              request);
+  // COPY and MOVE may lead to a database with other rules.
+  if (request.keys.size() == 2 && request.keys[1].database != database && !tagging_->empty())
+    request.keys[1].key = request.more_keys.emplace_back(tagging_->StoredNameOf(request.keys[1]));
+  return parsed;
 }
 
 Outcome Executor::Run(OperationRequest& request, const Source& source, const RunOptions& options,
@@ -199,6 +198,7 @@ void Executor::AddMoreKeys(OperationRequest& request) {
   const auto [end, last] = std::ranges::unique(more_keys_);
   more_keys_.erase(end, last);
   for (std::string& key : std::exchange(more_keys_, {})) {
+    if (!tagging_->empty()) key = tagging_->StoredNameOf({database, key});
     request.keys.push_back({database, request.more_keys.emplace_back(std::move(key))});
   }
 }
@@ -283,7 +283,8 @@ bool Executor::MakeReady(const Pass& pass, const KeyView* view) {
   for (const cluster::KeyRef& ref : pass.request.keys) {
     if (view != nullptr ? view->IsHeldByOther(ref) : work.IsHeld(ref)) {
       pass.reply.Error("TRYAGAIN another command is still at work on the key '" +
-                       std::string(ShownInError(ref.key, kMostKeyShown)) + "'");
+                       std::string(ShownInError(cluster::ClientNameOf(ref.key), kMostKeyShown)) +
+                       "'");
       return false;
     }
     work.FinishSweep(ref);

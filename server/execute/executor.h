@@ -21,6 +21,7 @@
 #include "cluster/record/small_collection.h"
 #include "cluster/replica/paged_collection.h"
 #include "cluster/replica/replica.h"
+#include "cluster/ring/tag_rules.h"
 #include "resp/reply_writer.h"
 #include "server/client/notifications.h"
 #include "server/client/reply.h"
@@ -96,6 +97,10 @@ class Executor {
 
   // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
   void TellUses(cluster::SharedEviction& eviction) { eviction_ = &eviction; }
+  // Keys come here with their stored names. The rules are for the keys that a command does not
+  // name. `tagging` must outlive all further calls.
+  void UseTagging(const cluster::Tagging& tagging) { tagging_ = &tagging; }
+  const cluster::Tagging& tagging() const { return *tagging_; }
 
   // Operations tell their events to `notifications` from now on.
   void TellEvents(Notifications& notifications) { notifications_ = &notifications; }
@@ -172,6 +177,8 @@ class Executor {
   const Config& config_;
   const cluster::Identities& identities_;
   cluster::SharedEviction* eviction_ = nullptr;
+  static inline const cluster::Tagging kNoRules{};
+  const cluster::Tagging* tagging_ = &kNoRules;
   Notifications* notifications_ = nullptr;
   uint64_t random_state_;
   EstimateCache estimates_;

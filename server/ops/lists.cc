@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/base/stored_name.h"
 #include "server/text/errors.h"
 
 namespace cartwheel::server {
@@ -119,7 +120,7 @@ void Apply(const PopOp& op, const OpInput& in, OpOutput& out) {
     if (op.count == 0) return out.reply.Array(0);
     if (NamesKey(op.reply)) {
       out.reply.Array(2);
-      out.reply.Bulk(in.keys[i].key);
+      out.reply.Bulk(cluster::ClientNameOf(in.keys[i].key));
     }
     const uint64_t count = std::min(op.count, in.collections[i]->size());
     const bool replies_array =

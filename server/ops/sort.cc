@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "cluster/base/stored_name.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/parsers.h"
 #include "server/ops/repeats.h"
@@ -44,11 +45,13 @@ class NamedValues {
  public:
   NamedValues(const OpInput& in, size_t first, std::vector<std::string>& missing)
       : in_(in), missing_(missing) {
-    for (size_t i = first; i < in.keys.size(); ++i) places_.emplace(in.keys[i].key, i);
+    for (size_t i = first; i < in.keys.size(); ++i)
+      places_.emplace(cluster::ClientNameOf(in.keys[i].key), i);
   }
 
   std::optional<std::string_view> Find(const Pattern& pattern, std::string_view element) {
     std::string key = pattern.KeyOf(element);
+    if (cluster::IsTagged(key)) return std::nullopt;  // no key has this client name
     const auto place = places_.find(std::string_view(key));
     if (place == places_.end()) {
       missing_.push_back(std::move(key));

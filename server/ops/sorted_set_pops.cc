@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/base/stored_name.h"
 #include "server/ops/blocking_timeout.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/parsers.h"
@@ -88,7 +89,7 @@ void PopMembersOfKey(SortedSetEnd end, uint64_t count, size_t key, const OpInput
   Collection& set = *in.collections[key];
   count = std::min(count, set.size());
   out.reply.Array(2);
-  out.reply.Bulk(in.keys[key].key);
+  out.reply.Bulk(cluster::ClientNameOf(in.keys[key].key));
   out.reply.Array(count);
   PopMembers(key, end, count, true, in, out);
 }
@@ -157,7 +158,7 @@ void Apply(const BZPopOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckSortedSet(in.values[*key], out)) return;
   if (op.count) return PopMembersOfKey(op.end, *op.count, *key, in, out);
   out.reply.Array(3);
-  out.reply.Bulk(in.keys[*key].key);
+  out.reply.Bulk(cluster::ClientNameOf(in.keys[*key].key));
   PopMembers(*key, op.end, 1, false, in, out);
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "cluster/base/stored_name.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/repeats.h"
 #include "server/ops/stream.h"
@@ -85,13 +86,13 @@ int64_t TimeOfDelivery(const XClaimOp& op, int64_t now_ms) {
 }  // namespace
 
 std::string NoSuchKeyOrGroup(std::string_view key, std::string_view group) {
-  return "NOGROUP No such key '" + std::string(ShownInError(key)) + "' or consumer group '" +
-         std::string(ShownInError(group)) + "'";
+  return "NOGROUP No such key '" + std::string(ShownInError(cluster::ClientNameOf(key))) +
+         "' or consumer group '" + std::string(ShownInError(group)) + "'";
 }
 
 std::string NoSuchGroup(std::string_view key, std::string_view group) {
   return "NOGROUP No such consumer group '" + std::string(ShownInError(group)) +
-         "' for key name '" + std::string(ShownInError(key)) + "'";
+         "' for key name '" + std::string(ShownInError(cluster::ClientNameOf(key))) + "'";
 }
 
 uint64_t MostDeliveredTo(std::string_view consumer) {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "cluster/base/byte_fields.h"
+#include "cluster/base/stored_name.h"
 #include "resp/reply_values.h"
 #include "server/ops/blocking_timeout.h"
 #include "server/ops/collection_value.h"
@@ -54,7 +55,7 @@ std::vector<StreamEntry> EntriesAfter(StreamId id, uint64_t most, Stream& stream
 
 void BeginEntriesOf(std::string_view key, size_t entries, resp::ReplyWriter& reply) {
   if (reply.protocol() == resp::Protocol::kResp2) reply.Array(2);
-  reply.Bulk(key);
+  reply.Bulk(cluster::ClientNameOf(key));
   reply.Array(entries);
 }
 

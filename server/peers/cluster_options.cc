@@ -26,6 +26,7 @@ void TakeTopology(const cluster::Topology* topology, ClusterOptions& options) {
     options.moves.clear();
     options.epochs.clear();
     options.former_home.clear();
+    options.tagging = {};
     return;
   }
   options.cluster_id = topology->cluster_id;
@@ -35,6 +36,7 @@ void TakeTopology(const cluster::Topology* topology, ClusterOptions& options) {
   options.epochs = topology->epochs;
   options.home = topology->home;
   options.former_home = topology->former_home;
+  options.tagging = topology->tagging;
   for (const cluster::TopologyMember& member : topology->members) {
     if (member.gone) continue;  // another may be at its address
     options.listed[member.node] = {.host = member.address.host, .port = member.address.port};

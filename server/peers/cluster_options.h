@@ -26,6 +26,7 @@ struct ClusterOptions {
   std::vector<uint64_t> epochs;  // of each partition; empty: 0
   std::string home{cluster::kDefaultRegion};
   std::string former_home;
+  cluster::Tagging tagging;
   // Where they listen for each other, and where clients reach this node.
   std::map<cluster::NodeId, ClientAddress> listed;
   ClientAddress client_address;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/base/stored_name.h"
 #include "server/ops/collections.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
@@ -12,6 +13,14 @@
 
 namespace cartwheel::server {
 namespace {
+
+constexpr uint64_t kFirstStampedCursor = 300'000'000'000'000;
+static_assert(kFirstStampedCursor > cluster::kEndPlace);
+
+// Lua loses the last digit of a cursor (CursorFor).
+uint64_t StampOf(uint64_t batches) {
+  return batches * 10 % KeyspaceRequest::kStampedPlaces;
+}
 
 // The error reply, or empty.
 std::string_view ParseScan(Args args, KeyspaceRequest& request) {
@@ -46,7 +55,23 @@ std::string_view ParseFlush(Args args) {
 
 }  // namespace
 
+void KeyspaceRequest::SetBatches(uint64_t moved) {
+  batches = moved;
+  if (const uint64_t place = cursor - kFirstStampedCursor;
+      place < cluster::kEndPlace + kStampedPlaces) {
+    const bool goes_on = batches != 0 && place % kStampedPlaces == StampOf(batches);
+    cursor = goes_on ? place - StampOf(batches) : 0;
+  } else if (batches != 0 && cursor < cluster::kEndPlace) {
+    cursor = 0;
+  }
+}
+
+uint64_t KeyspaceRequest::CursorAt(cluster::ScanPlace next) const {
+  return batches == 0 ? CursorFor(cursor, next) : kFirstStampedCursor + next + StampOf(batches);
+}
+
 bool KeyspaceRequest::Matches(std::string_view key) const {
+  key = cluster::ClientNameOf(key);
   return (!share || share->Has(key)) && (pattern == "*" || GlobMatch(pattern, key));
 }
 
@@ -63,7 +88,7 @@ std::expected<KeyspaceRequest, std::string> ParseKeyspaceRequest(const Command& 
 
 void ReplyKeys(std::span<const std::string> keys, resp::ReplyWriter& reply) {
   reply.Array(keys.size());
-  for (const std::string& key : keys) reply.Bulk(key);
+  for (const std::string& key : keys) reply.Bulk(cluster::ClientNameOf(key));
 }
 
 void ReplyPage(cluster::ScanPlace next, std::span<const std::string> keys,

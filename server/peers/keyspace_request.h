@@ -26,9 +26,15 @@ struct KeyspaceRequest {
   std::string pattern = "*";        // kScan, kKeys
   std::string type{};               // kScan: as TYPE says it; empty: any
   std::optional<OwnShare> share{};  // kScan, kKeys, kDbSize: of whoever adds up what nodes answer
+  uint64_t batches = 0;             // kScan: Tagging::batches
 
   bool Flushes() const { return kind == WalkKind::kFlushDb || kind == WalkKind::kFlushAll; }
   bool Matches(std::string_view key) const;
+  // A key that gets another tag may move behind a scan. So once a batch has moved, each cursor has
+  // a stamp in its last digits, and a scan whose cursor has another stamp begins anew.
+  static constexpr cluster::ScanPlace kStampedPlaces = 10'000;  // such a cursor names a multiple
+  void SetBatches(uint64_t moved);
+  uint64_t CursorAt(cluster::ScanPlace next) const;
 };
 
 // The command is a walk whose arity fits. The error is the text of the reply.

@@ -64,6 +64,7 @@ class Member {
   // Returns the cluster's agreed time, by which keys expire. Without peers, that is `now`.
   Now ClusterTime(Now now) const;
   const ClusterKeys& keys() const { return keys_; }
+  const cluster::Tagging& tagging() const { return executor_.tagging(); }
   // Derives the cluster's signing keys from the current cluster-secret. Call after CONFIG SET.
   void TakeSecret();
 

@@ -39,6 +39,13 @@ class MembershipDriver {
   std::string Meet(const cluster::NodeAddress& address);
   std::string WhyNotJoin();
   std::string Request(const cluster::MemberChange& change, Now now);
+  void ProposeTagging(uint64_t epoch, const cluster::Tagging& next, int64_t now_us) {
+    membership_.ProposeTagging(epoch, next, now_us);
+    wants_turn_ = true;
+  }
+  void SetLearnt(std::vector<cluster::TagRule> rules) {
+    membership_.admission().SetLearnt(std::move(rules));
+  }
   void SetLevels(const cluster::Levels& levels) { membership_.SetLevels(levels); }
   std::expected<std::vector<std::string>, std::string> LossesOfRecovery(Now now);
   std::string Recover(Now now);

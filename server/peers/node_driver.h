@@ -48,6 +48,10 @@ class NodeDriver {
   int64_t OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now);
   // Takes in the notices of peers that are in a long turn.
   int64_t TakeWorkNotices(Now now);
+  // How long one step of a Retagging may take, in microseconds. It needs several round trips.
+  int64_t LongestRetaggingStep() {
+    return options_.deadline_us + 10 * node_.peers().latency().LongestRoundTrip();
+  }
 
  private:
   int64_t NoteWork(cluster::NodeId peer, int64_t worked_us, Now now);

@@ -12,10 +12,12 @@
 #include <fmt/format.h>
 
 #include "cluster/base/slot.h"
+#include "cluster/members/change_rules.h"
 #include "cluster/ring/moves.h"
 #include "cluster/ring/placement.h"
 #include "cluster/ring/region_filter.h"
 #include "server/peers/ring_report.h"
+#include "server/text/config_text.h"
 #include "server/text/json.h"
 #include "storage/check.h"
 
@@ -158,7 +160,29 @@ bool SplitsOneTeam(const OwnerTable& before, const OwnerTable& after) {
   return before.copies > 1 && cluster::IsOneTeam(before) && !cluster::IsOneTeam(after);
 }
 
+std::string TagLines(const cluster::Topology& topology, const LearntRules& learnt) {
+  const std::vector<cluster::TagRule>& before = topology.tagging.current.rules;
+  const std::vector<cluster::TagRule>& after = RulesToBe(topology);
+  std::string text;
+  for (const cluster::TagRule& rule : before) {
+    if (std::ranges::count(after, rule) == 0) text += "tag rule goes: " + RuleText(rule) + '\n';
+  }
+  for (const cluster::TagRule& rule : after) {
+    if (std::ranges::count(before, rule) == 0) text += "tag rule comes: " + RuleText(rule) + '\n';
+  }
+  const auto add = [&](const cluster::ProposedRule& each, std::string_view fate) {
+    text +=
+        fmt::format("tag rule is learnt: {} ({} % of the blocks on several slots, about {}); {}\n",
+                    RuleText(each.rule), each.percent_of_blocks, Size(each.bytes), fate);
+  };
+  for (const auto& each : learnt.to_commit) add(each, "CLUSTER COMMIT adds it");
+  for (const auto& each : learnt.too_large)
+    add(each, "that is more than a node's share, so it needs CLUSTER TAG ADD");
+  return topology.tagging.change ? text + RetaggingText(*topology.tagging.change) + '\n' : text;
+}
+
 std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts) {
+  if (!HasPlan(topology) && topology.tagging.change) return "CLUSTER WAIT waits for the end\n";
   if (!HasPlan(topology) && topology.halt.empty()) return "CLUSTER CANCEL stops it\n";
   if (!facts.why_not.empty()) return "CLUSTER COMMIT cannot be done now: " + facts.why_not + '\n';
   return "CLUSTER COMMIT carries it out\n";
@@ -166,10 +190,30 @@ std::string WhatNext(const cluster::Topology& topology, const PlanFacts& facts) 
 
 }  // namespace
 
+std::vector<cluster::TagRule> LearntRules::Rules() const {
+  std::vector<cluster::TagRule> rules;
+  std::ranges::transform(to_commit, std::back_inserter(rules), &cluster::ProposedRule::rule);
+  return rules;
+}
+
+std::string RuleText(const cluster::TagRule& rule) {
+  std::string text = QuoteWord(rule.pattern);
+  if (!rule.pattern.contains("{*}")) text += ' ' + QuoteWord(rule.tag);
+  return rule.database == cluster::kAnyDatabase ? text
+                                                : fmt::format("{} DB {}", text, rule.database);
+}
+
+std::string RetaggingText(const cluster::Retagging& change) {
+  return fmt::format("keys are getting other tags, {} % of the slots are done{}{}",
+                     100 * change.from / cluster::kEndPlace,
+                     change.trouble.empty() ? "" : "; that waits: ", change.trouble);
+}
+
 std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
                        const PlanFacts& facts) {
   storage::Check(map.nodes.size() == topology.members.size(), "a map is of the members");
-  if (!HasPlan(topology) && IsSettled(topology)) return "nothing is planned\n";
+  if (!HasPlan(topology) && IsSettled(topology))
+    return "nothing is planned\n" + TagLines(topology, facts.learnt);
   const cluster::Topology after = AfterPlan(topology);
   const auto arrivals = Arrivals(topology.owners, after.owners);
   size_t moves = 0;
@@ -201,7 +245,7 @@ std::string PlanReport(const cluster::Topology& topology, const ClusterMap& map,
         "no node will own all keys any more: scripts and transactions on keys of several slots "
         "will be slower\n";
   }
-  return text + WhatNext(topology, facts);
+  return text + TagLines(topology, facts.learnt) + WhatNext(topology, facts);
 }
 
 std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,
@@ -222,11 +266,14 @@ std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,
                                  : !topology.halt.empty() ? "halted"
                                  : IsSettled(topology)    ? "settled"
                                                           : "moving";
-  return fmt::format(R"({{"state":"{}","nodes":{},"copies":{},"copies_after":{},"moves":{},)"
-                     R"("bytes":{},"moving":{},"halt":{},"why_no_commit":{}}})",
-                     state, JsonList(map.nodes, json_of), topology.owners.copies,
-                     after.owners.copies, moves, moves * BytesOfCopy(topology, facts),
-                     topology.moves.size(), JsonText(topology.halt), JsonText(facts.why_not));
+  return fmt::format(
+      R"({{"state":"{}","nodes":{},"copies":{},"copies_after":{},"moves":{},)"
+      R"("bytes":{},"moving":{},"halt":{},"why_no_commit":{},)"
+      R"("learnt":{}}})",
+      state, JsonList(map.nodes, json_of), topology.owners.copies, after.owners.copies, moves,
+      moves * BytesOfCopy(topology, facts), topology.moves.size(), JsonText(topology.halt),
+      JsonText(facts.why_not),
+      JsonList(facts.learnt.Rules(), [](const auto& rule) { return JsonText(RuleText(rule)); }));
 }
 
 }  // namespace cartwheel::server

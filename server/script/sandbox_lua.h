@@ -272,7 +272,25 @@ local function set_loading(loading)
   environment_meta.__index = loading and while_loading or globals
 end
 
+-- A function that string.gsub calls could not be paused. So it runs between two passes.
+local gsub = string.gsub
+local function gsub_in_passes(text, pattern, replacement, most)
+  if type(replacement) ~= 'function' then return gsub(text, pattern, replacement, most) end
+  local matches, count = {}, 0
+  gsub(text, pattern, function(...)
+    count = count + 1
+    matches[count] = {...}
+  end, most)
+  for i = 1, count do matches[i] = replacement(unpack(matches[i])) or false end
+  count = 0
+  return gsub(text, pattern, function()
+    count = count + 1
+    return matches[count]
+  end, most)
+end
+
 local function pause_for_commands()
+  string.gsub = gsub_in_passes
   for _, name in pairs({'call', 'pcall'}) do
     local announce, run = native.announce, native.redis[name]
     native.redis[name] = function(...)

@@ -25,7 +25,17 @@ constexpr std::string_view kTooManyKeysInBranch =
 
 // ---- running
 
+// The rules may have changed since the command got its stored names.
 Task<std::vector<Reply>> BlockAttempt::Run(std::span<const Action> actions) {
+  for (const Action& action : actions) {
+    for (const cluster::KeyRef& ref : action.keys) {
+      if (!calls_.tagging().Serves(ref)) Fail(ErrorReply(kKeysPaused));
+    }
+  }
+  return RunOnAnyKeys(actions);
+}
+
+Task<std::vector<Reply>> BlockAttempt::RunOnAnyKeys(std::span<const Action> actions) {
   std::map<size_t, std::vector<size_t>> by_part;
   for (size_t i = 0; i < actions.size() && !failure_; ++i)
     by_part[PartOf(actions[i].keys[0])].push_back(i);
@@ -75,6 +85,9 @@ Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database databa
     }
   }
   const std::vector<Reply> replies = co_await Run(actions);
+  if (calls_.tagging().has_pause()) Fail(ErrorReply(kKeysPaused));
+  if (failure_) co_return *failure_;
+  request.SetBatches(calls_.tagging().batches);
   std::vector<UnwrittenKey> unwritten;
   for (size_t i = 0; i < actions.size(); ++i) {
     if (const int64_t change = replies[i].summary.integer; change != 0)
@@ -132,6 +145,12 @@ void BlockAttempt::NoteRefusals(std::span<const Reply> replies) {
 
 bool BlockAttempt::has_changes() const {
   return std::ranges::any_of(parts_, &Part::has_changes);
+}
+
+std::vector<StoredKey> BlockAttempt::keys() const {
+  std::vector<StoredKey> keys;
+  for (const Part& part : parts_) keys.insert(keys.end(), part.keys.begin(), part.keys.end());
+  return keys;
 }
 
 void BlockAttempt::Beat() {

@@ -26,6 +26,8 @@ class BlockAttempt {
   // After a failure they are all errors.
   Task<std::vector<Reply>> Run(std::span<const Action> actions);
   Task<Reply> Run(const Action& action);
+  // As Run, but also on paused keys, and under either of their names.
+  Task<std::vector<Reply>> RunOnAnyKeys(std::span<const Action> actions);
   // Runs KEYS, SCAN or the like. It shows the block's own changes, but holds no keys.
   Task<Reply> Walk(KeyspaceRequest request, cluster::Database database, resp::Protocol protocol);
 
@@ -33,6 +35,7 @@ class BlockAttempt {
   void Fail(Reply error);
   bool has_failed() const { return failure_.has_value(); }
   bool has_changes() const;
+  std::vector<StoredKey> keys() const;
   // Commits the block, or aborts it after a failure. Returns nullopt if all changes are made.
   // Otherwise nothing was done, unless the status is kUncertain. After kRetry another attempt may
   // succeed.

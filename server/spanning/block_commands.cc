@@ -32,6 +32,17 @@ const Reply* FirstError(std::span<const Reply> replies) {
 }  // namespace
 
 Task<std::vector<Reply>> BlockCommands::Run(std::span<const KeyCommand> commands) {
+  std::vector<KeyCommand> renamed(commands.begin(), commands.end());
+  std::forward_list<StoredArgs> names;
+  for (KeyCommand& each : renamed) {
+    const std::optional<Args> stored =
+        names.emplace_front(executor_.tagging()).OfKept(*each.command, each.args, each.database);
+    stored ? void(each.args = *stored) : attempt_.Fail(ErrorReply(kKeysPaused));
+  }
+  co_return co_await RunStored(renamed);
+}
+
+Task<std::vector<Reply>> BlockCommands::RunStored(std::span<const KeyCommand> commands) {
   std::vector<Reply> replies;
   while (replies.size() < commands.size()) {
     std::vector<Action> actions;
@@ -59,7 +70,7 @@ Task<Reply> BlockCommands::Run(const KeyCommand& command) {
 // Returns nullopt if the command's keys are not all of one team, or if its arguments are wrong.
 std::optional<Action> BlockCommands::AsOneAction(const KeyCommand& command) {
   OperationRequest request;
-  if (ReadsByPattern(*command.command, command.args) ||
+  if (UsesUnnamedKeys(*command.command, command.args) ||
       !executor_.Parse(*command.command, command.args, command.database, request) ||
       request.keys.empty())
     return std::nullopt;

@@ -14,7 +14,7 @@
 
 namespace cartwheel::server {
 
-// A command that has a parser, with the right number of arguments.
+// A command that has a parser, with the right number of arguments. Its keys have either name.
 struct KeyCommand {
   const Command* command = nullptr;
   Args args;
@@ -36,6 +36,7 @@ class BlockCommands {
   Notices TakeNotices() { return std::move(notices_); }
 
  private:
+  Task<std::vector<Reply>> RunStored(std::span<const KeyCommand> commands);
   std::optional<Action> AsOneAction(const KeyCommand& command);
   Task<Reply> RunAcross(const KeyCommand& command);
   Task<Reply> Choose(const KeyCommand& command, OperationRequest& request);

@@ -52,6 +52,9 @@ class StepCalls {
   cluster::Time now() const { return now_; }
   int64_t deadline_us() const { return config_.dyn_deadline * 1000; }
   const cluster::Routing& routing() const { return calls_.routing(); }
+  const cluster::Tagging& tagging() const { return calls_.router().tagging(); }
+  int64_t patient_until_us() const { return calls_.router().attempts().patient_until_us(); }
+  bool is_idle() const { return rounds_.empty() && sleeping_.empty(); }
 
  private:
   struct Round {

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <vector>
 
+#include "cluster/base/stored_name.h"
 #include "server/text/config_text.h"
 #include "server/text/log.h"
 
@@ -49,7 +50,7 @@ size_t ConflictLog::Note(ConflictKind kind, const cluster::KeyRef& ref,
       known = &entries_.emplace_front(Entry{.id = next_id_++,
                                             .kind = kind,
                                             .database = ref.database,
-                                            .key = Shorten(ref.key),
+                                            .key = Shorten(cluster::ClientNameOf(ref.key)),
                                             .item = item.transform(Shorten),
                                             .value = siblings[i],
                                             .first_unix_ms = now_ms});
@@ -81,8 +82,8 @@ void ConflictLog::WarnOfSiblings(const cluster::KeyRef& ref, size_t siblings, in
   constexpr int64_t kPeriodUs = 1'000'000;
   if (now_us < next_warning_us_) return;
   next_warning_us_ = now_us + kPeriodUs;
-  LogWarning("key " + QuoteWord(ref.key.substr(0, kMaxKeyBytes)) + " of database " +
-             std::to_string(ref.database) + " has " + std::to_string(siblings) +
+  LogWarning("key " + QuoteWord(cluster::ClientNameOf(ref.key).substr(0, kMaxKeyBytes)) +
+             " of database " + std::to_string(ref.database) + " has " + std::to_string(siblings) +
              " concurrent values: whoever writes it should read them with DYN.GET and give its "
              "CONTEXT to DYN.SET");
 }

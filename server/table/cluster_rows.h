@@ -47,7 +47,7 @@ inline constexpr Command kClusterRows[] = {
      .summary = "Carries out what CLUSTER PLAN shows.",
      .note =
          "On any node, for the whole cluster. OK says that it has been proposed to the members, "
-         "who agree on it within a round trip. Keys are then moved while clients go on; CLUSTER "
+         "which agree on it within a round trip. Keys are then moved while clients go on; CLUSTER "
          "PLAN and INFO show how far they are. Refused while a member that has to take part "
          "cannot be reached, with the reason. A node that waits for the others of cluster-join to "
          "create a cluster begins without them. YES changes nothing; release 0.3 needs it for some "
@@ -339,6 +339,16 @@ inline constexpr Command kClusterRows[] = {
      .note = "As CLUSTER NODES. While one node coordinates all keys and there is no "
              "cluster-client-port, ioredis and node-redis are told that node as the one primary, "
              "and the other owners as its replicas."},
+    {.name = "cluster|tag",
+     .arity = -3,
+     .flags = kAdmin | kStale | kNoAsyncLoading,
+     .handler = With<ClusterTag>,
+     .group = "cluster",
+     .complexity = "O(N), N being the number of rules",
+     .syntax = "<LIST | ADD pattern [tag] [DB index] | DEL pattern [DB index]>",
+     .summary =
+         "Lists the tag rules, which keep keys in one slot, or plans that one comes or goes.",
+     .note = "CLUSTER COMMIT carries it out. See docs/tag-rules.md."},
     {.name = "cluster|verify",
      .arity = -2,
      .flags = kAdmin | kStale,

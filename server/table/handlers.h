@@ -44,7 +44,8 @@ void ClusterKeySlot(CommandContext& context, const Member& member);
 void ClusterLinks(CommandContext& context, const Member& member);
 void ClusterMeet(CommandContext& context, const Member& member);
 void ClusterJoin(CommandContext& context, const Member& member);
-void ClusterPlan(CommandContext& context, const Config& config, const Member& member);
+void ClusterPlan(CommandContext& context, const Config& config, const Member& member,
+                 Oversight& oversight);
 void ClusterLeave(CommandContext& context, const Member& member);
 void ClusterReweight(CommandContext& context, const Member& member);
 void ClusterReplace(CommandContext& context, const Member& member);
@@ -54,7 +55,8 @@ void ClusterWait(CommandContext& context, const Member& member, Oversight& overs
 void ClusterCancel(CommandContext& context, const Member& member);
 void ClusterVerify(CommandContext& context, const Member& member, ClusterCalls* cluster_calls);
 void ClusterRepair(CommandContext& context, const Member& member);
-void ClusterCommit(CommandContext& context, const Member& member);
+void ClusterTag(CommandContext& context, const Config& config, const Member& member);
+void ClusterCommit(CommandContext& context, const Member& member, Oversight& oversight);
 void ClusterForget(CommandContext& context, const Member& member);
 void ClusterRecover(CommandContext& context, const Member& member);
 void ClusterCountKeysInSlot(CommandContext& context, cluster::Replica& replica,

@@ -1,5 +1,6 @@
 #include "server/text/damaged_record.h"
 
+#include "cluster/base/stored_name.h"
 #include "server/text/config_text.h"
 #include "server/text/errors.h"
 
@@ -14,7 +15,7 @@ std::string DamagedRecord(const cluster::KeyRef& ref, cluster::ContainerFault fa
   return std::string(kDamagedRecord)
       .append(cluster::Describe(fault))
       .append(" (key ")
-      .append(QuoteWord(ref.key.substr(0, kShownOfKey)))
+      .append(QuoteWord(cluster::ClientNameOf(ref.key).substr(0, kShownOfKey)))
       .append(")");
 }
 

@@ -13,7 +13,9 @@ std::optional<KeyMirrors::Update> KeyMirrors::Follow(const StoredKey& key, Now n
   if (auto known = mirrors_.extract(key)) mirror = std::move(known.mapped());
   memory_bytes_ -= mirror.pages.memory_bytes();
   cluster::Value value;
-  cluster::LargeCollection* const large = Open({key.first, key.second}, now, value);
+  if (tagging_.IsPaused(RefOf(key))) return std::nullopt;
+  const std::string name = tagging_.StoredNameOf(RefOf(key));
+  cluster::LargeCollection* const large = Open({key.first, name}, now, value);
   if (large == nullptr || memory_bytes_ > kMostMemoryBytes) return std::nullopt;
   cluster::PagedCollection items(store_.pages(), store_.page_work(), *large);
   Update update;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "cluster/replica/replica.h"
+#include "cluster/ring/tag_rules.h"
 #include "server/config/config.h"
 #include "server/text/now.h"
 #include "server/transfer/item_commands.h"
@@ -26,9 +27,10 @@ class KeyMirrors {
     int64_t cost_us = 0;     // of finding the commands, about
   };
 
-  // Both outlive it. No client knows the `marker`.
-  KeyMirrors(cluster::Replica& store, const Config& config, std::string marker)
-      : store_(store), config_(config), marker_(std::move(marker)) {}
+  // The references outlive it. No client knows the `marker`.
+  KeyMirrors(cluster::Replica& store, const cluster::Tagging& tagging, const Config& config,
+             std::string marker)
+      : store_(store), tagging_(tagging), config_(config), marker_(std::move(marker)) {}
 
   // Returns what makes the replica's key equal to this node's, which the caller has to send. With
   // nullopt the key is not followed here, and the caller has to read it whole.
@@ -52,6 +54,7 @@ class KeyMirrors {
                                      cluster::PagedCollection& items, int64_t& cost_us) const;
 
   cluster::Replica& store_;
+  const cluster::Tagging& tagging_;
   const Config& config_;
   std::string marker_;
   KeyMap<Mirror> mirrors_;

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/base/stored_name.h"
 #include "server/transfer/field_expiries.h"
 
 namespace cartwheel::server {
@@ -15,7 +16,7 @@ ReplicaStream::ReplicaStream(Dialer& dialer, KeyMirrors mirrors)
 
 // No read has shown the changes of a commit that failed.
 void ReplicaStream::Note(const cluster::KeyEvent& event) {
-  if (event.names_key()) Note({event.database, event.key});
+  if (event.names_key()) Note({event.database, std::string(cluster::ClientNameOf(event.key))});
   if (event.cause == cluster::Cause::kDatabaseFlushed) flushed_.emplace(event.database);
   if (event.cause == cluster::Cause::kAllFlushed) flushed_.emplace(std::nullopt);
 }

@@ -14,6 +14,7 @@
 #include "server/peers/node_driver.h"
 #include "server/peers/region_facts.h"
 #include "server/table/parts.h"
+#include "server/tags/rule_proposals.h"
 #include "server/text/info_text.h"
 #include "server/text/json.h"
 #include "server/watch/member_facts.h"
@@ -85,11 +86,19 @@ std::string WhyNotServing(const Parts& parts) {
   return can_serve ? "" : "Too few nodes answer to serve every key.";
 }
 
-std::string WhyNotMoving(const MembershipDriver* members) {
+std::string WhyNotMoving(const Parts& parts, bool with_keys) {
+  const MembershipDriver* const members = parts.member.driver();
   const auto* const topology = members == nullptr ? nullptr : members->membership().topology();
   if (topology == nullptr) return "";
   if (!topology->halt.empty()) return "Moves are halted: " + topology->halt;
-  return HasPlan(*topology) ? "A plan waits for CLUSTER COMMIT." : "";
+  if (topology->tagging.change)
+    return "Keys are getting other tags. CLUSTER PLAN shows how far they are.";
+  const std::vector<cluster::TagRule> learnt = parts.oversight.proposals->ForPlan().Rules();
+  if (learnt.empty()) return HasPlan(*topology) ? "A plan waits for CLUSTER COMMIT." : "";
+  std::string text = "A plan waits for CLUSTER COMMIT, with tag rules that make blocks faster";
+  for (size_t i = 0; with_keys && i < learnt.size(); ++i)
+    text += (i == 0 ? ": " : ", ") + RuleText(learnt[i]);
+  return text + '.';
 }
 
 }  // namespace
@@ -104,7 +113,7 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
                      JsonList(FieldsOfInfo(info), json_of_field),
                      JsonList(FactsOfMembers(parts), JsonOfMember),
                      !parts.member.has_peers() ? 1 : parts.member.node().ring().copies(),
-                     JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts.member.driver())),
+                     JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts, with_keys)),
                      JsonList(work.UnderWay(), JsonOfWork),
                      with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
                      fmt::join(LatencyCounts(parts.telemetry.statistics()), ","),

@@ -148,6 +148,8 @@ class MembershipTester {
           continue;
         }
         links_.insert({a, b});
+        at(a).server().parts().member.LearnProtocol(IdOf(b), cluster::kNewestProtocol);
+        at(b).server().parts().member.LearnProtocol(IdOf(a), cluster::kNewestProtocol);
         at(a).server().PeerUp(IdOf(b), at(a).now());
         at(b).server().PeerUp(IdOf(a), at(b).now());
       }

@@ -13,6 +13,7 @@
 //   simulate --log ...               the log of a team, without servers (log_world.h)
 //   simulate --order ...             blocks under faults that follow each other (order_world.h)
 //   simulate --spanning ...          the same on keys of several teams
+//   simulate --tags ...              the same while tag rules change
 //   simulate --absence ...           owners that stay away, and are given up (absence_world.h)
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
@@ -154,10 +155,10 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
                                                     {"--steps", &plan.world.operations},
                                                     {"--jobs", &plan.jobs}};
   const std::map<std::string, decltype(plan.run)> worlds = {
-      {"--small-moves", RunMoveWorld},  {"--birth", RunBirthWorld},    {"--items", RunItemWorld},
-      {"--pages", RunPageWorld},        {"--locks", RunLockWorld},     {"--model", RunModelWorld},
-      {"--regions", RunRegionWorld},    {"--log", RunLogWorld},        {"--order", RunOrderWorld},
-      {"--spanning", RunSpanningWorld}, {"--absence", RunAbsenceWorld}};
+      {"--small-moves", RunMoveWorld},  {"--birth", RunBirthWorld}, {"--items", RunItemWorld},
+      {"--pages", RunPageWorld},        {"--locks", RunLockWorld},  {"--model", RunModelWorld},
+      {"--regions", RunRegionWorld},    {"--log", RunLogWorld},     {"--order", RunOrderWorld},
+      {"--spanning", RunSpanningWorld}, {"--tags", RunTagWorld},    {"--absence", RunAbsenceWorld}};
   for (size_t i = 0; i < words.size(); ++i) {
     if (!numbers.contains(words[i])) plan.flags += " " + words[i];
     if (words[i] == "--memory") {
@@ -204,7 +205,7 @@ int Main(const std::vector<std::string>& words) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
                  "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
                  "--pages | --locks | --model | --regions | --log | --order | --spanning | "
-                 "--absence] [--md5] "
+                 "--tags | --absence] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

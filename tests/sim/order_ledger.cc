@@ -131,11 +131,15 @@ OrderLedger::Command OrderLedger::OnFlag() {
   const auto note = [this](const resp::Reply& reply) { OutcomeOf(reply); };
   if (flags_ == 0 || random_.Percent(25)) {
     const std::string key = prefix_ + "flag" + std::to_string(flags_++);
-    return {{"EVAL", "return redis.call('set', KEYS[1], 'up')", "1", key}, note};
+    return {{"EVAL", "return redis.call('set', KEYS[1], 'up')", "1", key},
+            [this, key](const resp::Reply& reply) {
+              if (OutcomeOf(reply) == Outcome::kAcknowledged) must_exist_.emplace(key, true);
+            }};
   }
   const std::string key =
       prefix_ + "flag" + std::to_string(flags_ - 1 - random_.Below(std::min<size_t>(flags_, 6)));
   if (random_.Percent(60)) return {{"EVAL", "return redis.call('get', KEYS[1])", "1", key}, note};
+  must_exist_[key] = false;
   return {{"DEL", key}, [this, key](const resp::Reply& reply) {
             if (OutcomeOf(reply) == Outcome::kAcknowledged && reply.integer == 1)
               deleted_flags_.insert(key);
@@ -165,6 +169,33 @@ OrderLedger::Command OrderLedger::NextOnPair(size_t round) {
             violations_.push_back({"S1 MGET sees an MSET or a script whole", keys[0],
                                    reply.elements[0].text + " and " + reply.elements[1].text});
           }};
+}
+
+OrderLedger::Command OrderLedger::NextFilling(size_t keys) {
+  Caller::Words words = {"MSET"};
+  for (size_t i = 0; i < keys; ++i)
+    words.insert(words.end(), 2, prefix_ + "filling" + std::to_string(i));
+  return {words, [this, words](const resp::Reply& reply) {
+            if (OutcomeOf(reply) != Outcome::kAcknowledged) return;
+            for (size_t i = 1; i < words.size(); i += 2) must_exist_.emplace(words[i], true);
+          }};
+}
+
+// A record that is left under an old name is listed, but no command finds it.
+Violations OrderLedger::CheckListing(Caller& caller) const {
+  const std::string rule = "X4 a client sees each key once";
+  const resp::Reply listing = caller.Call({"KEYS", "*"});
+  std::set<std::string> keys;
+  Caller::Words exists = {"EXISTS", "none"};
+  for (const resp::Reply& key : listing.elements) {
+    if (!keys.insert(key.text).second) return {{rule, key.text, "is listed twice"}};
+    exists.push_back(key.text);
+  }
+  for (const auto& [key, must] : must_exist_) {
+    if (must && !keys.contains(key)) return {{rule, key, "is not listed " + listing.text}};
+  }
+  if (caller.Call(exists).integer == std::ssize(keys)) return {};
+  return {{rule, "", "a key that is listed does not exist"}};
 }
 
 Violations OrderLedger::CheckKeys(Caller& caller) const {

@@ -31,11 +31,14 @@ class OrderLedger {
   // MSET, a script or MGET on two keys that only these write, alike. Each `round` has its own keys.
   // With `spans` also blocks on the chains and plain reads of them, which need a healthy cluster.
   Command NextOnPair(size_t round);
+  // Sets so many keys that no other command uses.
+  Command NextFilling(size_t keys);
 
   // What the replies so far have shown to be wrong.
   const Violations& violations() const { return violations_; }
   // Reads all keys at one node, after all faults have healed.
   Violations CheckKeys(Caller& caller) const;
+  Violations CheckListing(Caller& caller) const;
 
  private:
   using Outcome = ChainBlock::Outcome;
@@ -58,6 +61,7 @@ class OrderLedger {
   std::map<std::string, Outcome> jobs_;  // of their pushes
   size_t flags_ = 0;                     // each is set once
   std::set<std::string> deleted_flags_;
+  std::map<std::string, bool> must_exist_;  // false once a DEL was sent
   Violations violations_;
 };
 

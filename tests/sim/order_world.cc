@@ -35,6 +35,7 @@ struct Shape {
   bool upgrades;
   size_t in_home = copies;  // with kRegions
   bool spans = false;
+  bool retags = false;
 
   // The first `copies` nodes are the home, or own all data at first.
   static Shape Draw(size_t nodes, Random& random) {
@@ -46,6 +47,12 @@ struct Shape {
     const uint8_t copies = nodes >= 7 && random.Percent(25) ? 5 : 3;
     const auto kind = static_cast<Kind>(random.Below(nodes > copies + 1U ? 3 : 2));
     return {nodes, copies, kind, /*upgrades=*/false, /*in_home=*/copies + 1U, /*spans=*/true};
+  }
+  static Shape DrawWithTags(size_t nodes, Random& random) {
+    Shape shape = DrawSpanning(nodes, random);
+    if (shape.kind == Kind::kFixed) shape.kind = Kind::kGrows;
+    shape.retags = true;
+    return shape;
   }
 };
 
@@ -90,6 +97,7 @@ class World {
     cluster_.Tell("there are " + std::to_string(shape_.copies) + " copies");
     AwaitHealth();
     if (shape_.upgrades) Upgrade();
+    if (shape_.retags && random_.Percent(25)) FillSeveralBatches();
     if (shape_.kind != Shape::Kind::kRegions && random_.Percent(30)) Calm();
     for (int i = shape_.upgrades ? 1 : 0; i < 2 && options_.faults; ++i) Storm();
     Note(cluster_.violations());
@@ -205,6 +213,7 @@ class World {
 
   void Calm() {
     const uint64_t errors = result_.uncertain + result_.failed;
+    if (shape_.retags) ChangeRules();
     for (int i = 0; i < 10; ++i, ++pairs_) Pass(shape_.spans ? 40'000 : 10'000, Load::kOnPair);
     Drain();
     if (result_.uncertain + result_.failed != errors) Fail("a healthy cluster answers", "");
@@ -212,10 +221,12 @@ class World {
 
   void Storm() {
     Pass(kSecondUs);
+    if (shape_.kind == Shape::Kind::kRegions && random_.Percent(40)) MoveHomeBesideCut();
     const auto kind =
         std::array{&World::CutInTurn, &World::ChangeLinks, &World::BreakAnything}[random_.Below(3)];
     for (uint64_t left = 3 + random_.Below(6); left > 0; --left) {
       if (shape_.kind != Shape::Kind::kFixed && random_.Percent(25)) ChangeOwners();
+      if (shape_.retags && random_.Percent(60)) ChangeRules();
       ++result_.faults;
       for (Worker& worker : workers_) worker.next_us = 0;
       random_.Percent(50) ? Pass(Upto(3000)) : AwaitOpenEntry();
@@ -281,6 +292,7 @@ class World {
     for (Host host = 0; host < shape_.nodes; ++host) {
       Caller caller(cluster_, host);
       Note(ledger_.CheckKeys(caller));
+      if (shape_.retags && host == 0) Note(ledger_.CheckListing(caller));
     }
     for (Host host = 0; host < shape_.nodes; ++host) {
       if (!RunsBlock(host)) Fail("D5 all keys are served", "at node " + std::to_string(host));
@@ -387,8 +399,58 @@ class World {
         shape_.kind == Shape::Kind::kGrows
             ? Caller::Words{"CLUSTER", "COMMIT"}
             : Caller::Words{"CLUSTER", "HOME", random_.Percent(50) ? "east" : "west"};
-    cluster_.Tell("CLUSTER " + words.back() + ": " + Caller(cluster_, at).Call(words).text);
+    Operate(at, words);
     Pass(Upto(kSecondUs / 4));
+  }
+
+  void Operate(Host at, const Caller::Words& words) {
+    cluster_.Tell("CLUSTER " + words[1] + ' ' + words.back() + ": " +
+                  Caller(cluster_, at).Call(words).text);
+  }
+
+  // An owner in the new home has missed the last decisions of the former one.
+  void MoveHomeBesideCut() {
+    Operate(0, {"CLUSTER", "HOME", "west"});
+    Pass(kSecondUs / 2);
+    const Host behind = 1 + random_.Below(shape_.in_home - 1);
+    for (Host west = shape_.in_home; west < shape_.nodes; ++west)
+      Cut(behind, west, /*is_one_way=*/false);
+    for (int i = 0; i < 10; ++i) {
+      for (Worker& worker : workers_) worker.next_us = 0;
+      Pass(Upto(kSecondUs / 6));
+    }
+    Operate(0, {"CLUSTER", "HOME", "east"});
+    for (int i = 0; i < 10; ++i) RunsBlock(0);
+  }
+
+  void FillSeveralBatches() {
+    const OrderLedger::Command command = ledger_.NextFilling(1000);
+    Record(0, command, Caller(cluster_, 0).Call(command.words));
+  }
+
+  // Begins right after the last fault, and ends at some moment of a pause.
+  void ChangeRules() {
+    Heal();
+    const Host at = AnyNode();
+    const auto topology = [&] { return cluster_.node(at).topology(); };
+    for (int i = 0; i < 10 && !topology()->tagging.change; ++i) {
+      const std::string pattern = prefix_ + std::array{"*", "*l*", "*o", "{*}s"}[random_.Below(4)];
+      Caller::Words words = {"CLUSTER", "TAG", random_.Percent(60) ? "ADD" : "DEL", pattern};
+      if (words[2] == "ADD" && !pattern.contains('{')) words.push_back(std::to_string(Upto(1000)));
+      Operate(at, words);
+      Pass(kSecondUs / 10);
+      if (topology()->planned_rules) Operate(at, {"CLUSTER", "COMMIT"});
+      for (int k = 0; k < 100 && !topology()->tagging.change; ++k) Pass(1000);
+    }
+    for (int i = 0; i < 3000 && topology()->tagging.change && !topology()->tagging.has_pause();
+         ++i) {
+      if (i < 20) workers_[AnyNode()].next_us = 0;
+      Pass(1000);
+    }
+    Pass(Upto(30'000));
+    if (topology()->tagging.has_pause())
+      cluster_.Tell("a batch is at step " +
+                    std::to_string(std::to_underlying(topology()->tagging.change->step)));
   }
 
   // ---- checks
@@ -430,7 +492,8 @@ class World {
   bool OwnersStay() {
     for (Host host = 0; host < shape_.nodes; ++host) {
       const cluster::Topology* const topology = cluster_.node(host).topology();
-      if (topology != nullptr && !topology->former_home.empty()) return false;
+      if (topology != nullptr && (!topology->former_home.empty() || topology->tagging.change))
+        return false;
     }
     return cluster_.IsSettled();
   }
@@ -492,6 +555,10 @@ class World {
 
 WorldResult RunOrderWorld(const WorldOptions& options) {
   return order_world::World(options, order_world::Shape::Draw).Run();
+}
+
+WorldResult RunTagWorld(const WorldOptions& options) {
+  return order_world::World(options, order_world::Shape::DrawWithTags).Run();
 }
 
 WorldResult RunSpanningWorld(const WorldOptions& options) {

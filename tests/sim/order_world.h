@@ -21,5 +21,9 @@ WorldResult RunOrderWorld(const WorldOptions& options);
 // X1  While all is well, blocks and reads of a majority have one order, and none fails.
 // X3  Once all nodes and links are up, no hold, intent or outcome stays.
 WorldResult RunSpanningWorld(const WorldOptions& options);
+// The same while tag rules come and go. Most faults begin while keys are paused.
+//
+// X4  A change of the rules loses no write, brings no deleted key back, and shows each key once.
+WorldResult RunTagWorld(const WorldOptions& options);
 
 }  // namespace cartwheel::sim

@@ -539,10 +539,12 @@ TEST_F(MembershipChanges, SeveralAtOnceComeAfterEachOther) {
   world_.RunFor(kSecond);
   EXPECT_EQ(world_.node(1).Request(ForgetMember{world_.IdOf(4)}, world_.now_us()), "");
   EXPECT_EQ(world_.node(2).Request(ForgetMember{world_.IdOf(5)}, world_.now_us()), "");
-  EXPECT_EQ(world_.node(1).Request(ForgetMember{world_.IdOf(5)}, world_.now_us()),
-            "another change is under way");
+  EXPECT_EQ(world_.node(1).Request(ReweightMember{world_.IdOf(0), 2}, world_.now_us()), "");
+  EXPECT_EQ(world_.node(1).Request(ForgetMember{world_.IdOf(4)}, world_.now_us()),
+            "it is no member");
   world_.RunFor(3 * kSecond);
   EXPECT_TRUE(world_.IsOne(4));
+  EXPECT_EQ(FindMember(*world_.node(3).topology(), world_.IdOf(0))->planned_weight, 2U);
 }
 
 }  // namespace

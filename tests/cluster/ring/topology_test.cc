@@ -188,9 +188,9 @@ TEST(Topology, RefusesBytesThatAreNotOne) {
   }
   EXPECT_FALSE(DecodeTopology(bytes + "x").has_value());
   std::string later = bytes;
-  later[0] = 11;
+  later[0] = 19;
   ASSERT_FALSE(DecodeTopology(later).has_value());
-  EXPECT_EQ(DecodeTopology(later).error(), "a topology of a later version, format 11");
+  EXPECT_EQ(DecodeTopology(later).error(), "a topology of a later version, format 19");
   later[0] = 0;
   EXPECT_EQ(DecodeTopology(later).error(), "an ill-formed topology");
 }

@@ -46,6 +46,13 @@ TEST(MessageCodec, PlacesWithFineBitsComeBack) {
   }
 }
 
+TEST(MessageCodec, TheStateOfAnIntentComesBack) {
+  for (const IntentState intent : {IntentState::kPending, IntentState::kOverdue}) {
+    const Message message = ReadReply{.id = RequestId{9}, .intent = intent};
+    EXPECT_EQ(Decoded(Encoded(message)), message);
+  }
+}
+
 TEST(MessageCodec, EveryKindHasASample) {
   std::set<size_t> kinds;
   for (const Message& message : SampleMessages()) kinds.insert(message.index());

@@ -221,7 +221,7 @@ class Borrowing : public Nodes {
 
 TEST_F(Borrowing, LeavesNothingAtTheNode) {
   Run(4, "SET k secret");
-  EXPECT_EQ(Run(4, "COPY k " + own_), "(integer) 1");
+  EXPECT_EQ(Run(4, "BITOP OR " + own_ + " k"), "(integer) 6");
   Run(4, "DEL " + own_);
   cluster_.Advance(kForgotten);
   EXPECT_TRUE(At(4).server().parts().replica.IsEmpty());

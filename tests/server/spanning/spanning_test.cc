@@ -173,9 +173,21 @@ TEST_F(Spanning, AScriptThatFailsKeepsItsEarlierChangesAndNamesItsLine) {
   EXPECT_EQ(Run("GET A"), "\"x\"");
 }
 
+TEST_F(Spanning, AScriptWaitsInsideOfGsubAndSort) {
+  ServerTester model;
+  for (const std::string script :
+       {"return {('1 2 x 2 1'):gsub('%w', function(i) return i ~= 'x' and "
+        "redis.call('incr', KEYS[i + 0]) end, 4)}",
+        "table.sort(KEYS, function(a, b) return redis.call('get', a) > redis.call('get', b) end) "
+        "return KEYS"}) {
+    const std::string line = "EVAL \"" + script + "\" 2 A B";
+    EXPECT_EQ(Run(line), model.Run("client", WithKeys(line)));
+  }
+}
+
 TEST_F(Spanning, AScriptThatCannotWaitChangesNothing) {
   EXPECT_THAT(
-      Run(R"~(EVAL "redis.call('incr', KEYS[1]) string.gsub('x', 'x', function() redis.pcall('incr', KEYS[2]) end)" 2 A B)~"),
+      Run(R"~(EVAL "redis.call('incr', KEYS[1]) load(function() redis.pcall('incr', KEYS[2]) end)" 2 A B)~"),
       HasSubstr("from a callback"));
   EXPECT_EQ(Run("EXISTS A B"), "(integer) 0");
 }
@@ -330,7 +342,7 @@ TEST_F(Spanning, ASlowGatewayCommitsAfterItsIntentWasAskedAbout) {
   Run("MSET A 100 B 100");
   Pay();
   StallWithRecordAt(OfB());
-  nodes_.Advance(kSecond * 6 / 10);
+  nodes_.Advance(kSecond * 45 / 100);
   nodes_.Resume(gateway_, /*with_clock=*/false);
   nodes_.Advance(2 * kSecond);
   EXPECT_EQ(PayersReply(), "+OK\r\n");
@@ -345,9 +357,10 @@ TEST_F(Spanning, AnAnchorDoesNotCommitAfterItsSuccessorHasAbortedTheBlock) {
   for (size_t other = 0; other < kNodes; ++other) {
     if (other != gateway_) nodes_.Cut(OfA(), other);
   }
-  nodes_.Advance(kSecond * 45 / 100);
+  for (int i = 0; i < 100 && HoldsAt(OfB()).records() > 0; ++i) nodes_.Advance(kSecond / 200);
   ASSERT_EQ(HoldsAt(OfB()).records(), 0U);
   nodes_.HealAll();
+  nodes_.Advance(kSecond / 10);  // the anchor takes over again
   nodes_.Resume(gateway_);
   nodes_.Advance(2 * kSecond);
   EXPECT_EQ(PayersReply(), "+OK\r\n");
