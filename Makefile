@@ -187,6 +187,7 @@ STEPS ?= 300
 # --absence: owners that stay away while keys are deleted, expire and are evicted;
 # --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
 # --order, --spanning: blocks on keys of one team, and of several, under faults that follow each other;
+# --tags: the same while tag rules change;
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
@@ -206,6 +207,8 @@ compat: server ## real Redis clients, then random requests compared with redis-s
 	@redis-compat/run-cluster --death --coordinator-death
 	@redis-compat/run-cluster --option ring-hash md5
 	@redis-compat/run-cluster --nodes 5
+	@redis-compat/run-cluster --nodes 5 --tag-rule '{*}:*'
+	@redis-compat/run-cluster --only none --growth
 	@redis-compat/run-cluster --outside-home
 	@redis-compat/run-faults
 	@redis-compat/run-sentinel
