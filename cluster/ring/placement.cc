@@ -68,59 +68,92 @@ void WaterFill(std::vector<Bucket>& buckets, Fixed total) {
   }
 }
 
-// The numbers that a placement derives from the members: their zones and their fair shares.
+// A zone or a machine.
+struct Group {
+  std::vector<size_t> parts;  // the machines of a zone, or the members of a machine
+  uint64_t weight = 0;
+  size_t most = 0;  // the most copies of one partition that it may hold
+
+  Fixed cap() const { return most * kPartitions * kOne; }
+};
+
+// The numbers that a placement derives from the members: their groups and their fair shares.
 struct Shape {
   size_t copies = 0;    // the number of copies of each partition
   size_t per_zone = 0;  // the most copies of a partition in one zone
-  std::vector<size_t> zone_of;
-  std::vector<size_t> zone_sizes;
+  std::vector<Group> groups;
+  std::vector<std::array<size_t, 2>> groups_of;  // the zone and the machine of each member
+  std::vector<size_t> zones;
+  std::vector<size_t> machines;
   std::vector<Fixed> shares;
-
-  Fixed ZoneCap(size_t zone) const {
-    return std::min(per_zone, zone_sizes[zone]) * kPartitions * kOne;
-  }
 };
+
+void FindGroups(std::span<const Member> members, Shape& shape) {
+  const auto add = [&shape](std::vector<size_t>& level) {
+    shape.groups.emplace_back();
+    return level.emplace_back(shape.groups.size() - 1);
+  };
+  std::map<std::string_view, size_t> zones;
+  std::map<std::pair<size_t, std::string_view>, size_t> machines;
+  for (Index i = 0; i < members.size(); ++i) {
+    const Member& member = members[i];
+    storage::Check(member.weight > 0 && member.weight <= kMaxWeight, "a weight is in its bounds");
+    if (!zones.contains(member.zone)) zones[member.zone] = add(shape.zones);
+    const size_t zone = zones[member.zone];
+    const auto [machine, is_new] = machines.try_emplace({zone, member.machine});
+    if (is_new || member.machine.empty()) {
+      machine->second = add(shape.machines);
+      shape.groups[zone].parts.push_back(machine->second);
+    }
+    shape.groups[machine->second].parts.push_back(i);
+    shape.groups_of.push_back({zone, machine->second});
+    for (const size_t group : shape.groups_of[i]) shape.groups[group].weight += member.weight;
+  }
+}
+
+// Lowers `most` of the groups to the smallest common limit that leaves room for all copies.
+// Returns that limit.
+size_t LimitGroups(std::span<const size_t> groups, Shape& shape) {
+  size_t limit = 0;
+  for (size_t room = 0; room < shape.copies; ++limit) {
+    for (const size_t group : groups) room += shape.groups[group].most > limit ? 1 : 0;
+  }
+  for (const size_t group : groups)
+    shape.groups[group].most = std::min(shape.groups[group].most, limit);
+  return limit;
+}
+
+void FindShares(std::span<const Member> members, Shape& shape) {
+  const auto divide = [](Fixed total, std::span<const size_t> parts, const auto& bucket_of,
+                         std::vector<Fixed>& shares) {
+    std::vector<Bucket> buckets;
+    buckets.reserve(parts.size());
+    for (const size_t part : parts) buckets.push_back(bucket_of(part));
+    WaterFill(buckets, total);
+    for (size_t i = 0; i < parts.size(); ++i) shares[parts[i]] = buckets[i].share;
+  };
+  const std::vector<Group>& groups = shape.groups;
+  const auto of_group = [&](size_t i) { return Bucket{groups[i].cap(), groups[i].weight}; };
+  const auto of_member = [&](Index i) { return Bucket{kPartitions * kOne, members[i].weight}; };
+  std::vector<Fixed> shares(groups.size());
+  shape.shares.resize(members.size());
+  divide(shape.copies * kPartitions * kOne, shape.zones, of_group, shares);
+  for (const size_t i : shape.zones) divide(shares[i], groups[i].parts, of_group, shares);
+  for (const size_t i : shape.machines) divide(shares[i], groups[i].parts, of_member, shape.shares);
+}
 
 Shape ShapeOf(std::span<const Member> members, size_t n) {
   Shape shape;
-  std::map<std::string_view, size_t> zones;
-  for (const Member& member : members) zones.try_emplace(member.zone, 0);
-  for (auto& [name, zone] : zones) {
-    zone = shape.zone_sizes.size();
-    shape.zone_sizes.push_back(0);
-  }
-  std::vector<Bucket> zone_buckets(zones.size(), Bucket{.cap = 0, .weight = 0});
-  for (const Member& member : members) {
-    storage::Check(member.weight > 0 && member.weight <= kMaxWeight, "a weight is in its bounds");
-    const size_t zone = zones.at(member.zone);
-    shape.zone_of.push_back(zone);
-    ++shape.zone_sizes[zone];
-    zone_buckets[zone].weight += member.weight;
-  }
   shape.copies = std::min(n, members.size());
-  const auto fit = [&] {
-    size_t places = 0;
-    for (const size_t size : shape.zone_sizes) places += std::min(shape.per_zone, size);
-    return places >= shape.copies;
-  };
-  while (!fit()) ++shape.per_zone;
-  for (size_t zone = 0; zone < zone_buckets.size(); ++zone) {
-    zone_buckets[zone].cap = shape.ZoneCap(zone);
+  FindGroups(members, shape);
+  std::vector<Group>& groups = shape.groups;
+  for (const size_t machine : shape.machines) groups[machine].most = groups[machine].parts.size();
+  LimitGroups(shape.machines, shape);
+  for (const size_t zone : shape.zones) {
+    for (const size_t machine : groups[zone].parts) groups[zone].most += groups[machine].most;
   }
-  WaterFill(zone_buckets, shape.copies * kPartitions * kOne);
-  shape.shares.resize(members.size());
-  for (size_t zone = 0; zone < zone_buckets.size(); ++zone) {
-    std::vector<Bucket> buckets;
-    for (Index i = 0; i < members.size(); ++i) {
-      if (shape.zone_of[i] != zone) continue;
-      buckets.push_back({.cap = kPartitions * kOne, .weight = members[i].weight});
-    }
-    WaterFill(buckets, zone_buckets[zone].share);
-    auto bucket = buckets.begin();
-    for (Index i = 0; i < members.size(); ++i) {
-      if (shape.zone_of[i] == zone) shape.shares[i] = bucket++->share;
-    }
-  }
+  shape.per_zone = LimitGroups(shape.zones, shape);
+  FindShares(members, shape);
   return shape;
 }
 
@@ -131,7 +164,7 @@ class Placer {
         shape_(ShapeOf(sorted_members, n)),
         held_(members_.size()),
         holdings_(members_.size()),
-        full_in_zone_(shape_.zone_sizes.size()),
+        full_(shape_.groups.size()),
         preferred_(members_.size()) {
     for (Partition p = 0; p < kPartitions && before.copies > 0; ++p) {
       for (const NodeId node : std::span(before.nodes).subspan(p * before.copies, before.copies)) {
@@ -171,9 +204,15 @@ class Placer {
     return static_cast<Index>(found - members_.begin());
   }
   uint64_t Hash(Partition p, Index index) const { return Rendezvous(p, members_[index].node); }
-  size_t InZone(Partition p, size_t zone) const {
-    return static_cast<size_t>(std::ranges::count_if(
-        rows_[p], [&](Index index) { return shape_.zone_of[index] == zone; }));
+  size_t InGroup(Partition p, size_t group) const {
+    size_t copies = 0;
+    for (const Index index : rows_[p]) copies += std::ranges::count(shape_.groups_of[index], group);
+    return copies;
+  }
+  bool IsCrowded(Partition p, Index index) const {
+    return std::ranges::any_of(shape_.groups_of[index], [&](size_t group) {
+      return InGroup(p, group) > shape_.groups[group].most;
+    });
   }
   // Returns all partitions, in the order in which the member takes them: the largest Hash first.
   std::span<const Partition> PreferredBy(Index index) const {
@@ -187,7 +226,8 @@ class Placer {
   }
   // Whether the member may become one more owner of the partition.
   bool MayHold(Partition p, Index index) const {
-    return !holdings_[index][p] && !full_in_zone_[shape_.zone_of[index]][p];
+    const auto [zone, machine] = shape_.groups_of[index];
+    return !holdings_[index][p] && !full_[zone][p] && !full_[machine][p];
   }
   bool HasDeficit(Index index) const { return held_[index] < quotas_[index]; }
   // How far the member is above its fair share, in units of Fixed. Negative if it is below.
@@ -199,21 +239,21 @@ class Placer {
   void NoteChange(Partition p, Index index) {
     holdings_[index].flip(p);
     holdings_[index][p] ? ++held_[index] : --held_[index];
-    const size_t zone = shape_.zone_of[index];
-    full_in_zone_[zone][p] = InZone(p, zone) >= shape_.per_zone;
+    for (const size_t group : shape_.groups_of[index])
+      full_[group][p] = InGroup(p, group) >= shape_.groups[group].most;
   }
   void Drop(Partition p, Index index) {
     std::erase(rows_[p], index);
     NoteChange(p, index);
   }
-  // Removes owners while the partition has too many, in one zone or altogether. Among the owners
+  // Removes owners while the partition has too many, in one group or altogether. Among the owners
   // whose removal would help, the one with the largest surplus is removed first.
   void DropCrowded(Partition p) {
     while (true) {
       const bool too_many = rows_[p].size() > shape_.copies;
       auto worst = rows_[p].end();
       for (auto at = rows_[p].begin(); at != rows_[p].end(); ++at) {
-        if (!too_many && InZone(p, shape_.zone_of[*at]) <= shape_.per_zone) continue;
+        if (!too_many && !IsCrowded(p, *at)) continue;
         if (worst == rows_[p].end() ||
             std::pair(Surplus(*worst), Hash(p, *worst)) < std::pair(Surplus(*at), Hash(p, *at))) {
           worst = at;
@@ -228,12 +268,15 @@ class Placer {
   // The partitions that are left over go to one member each: first to members that already hold
   // more than their quota, then to those whose shares have the largest fractions.
   void SetQuotas() {
-    std::vector<Fixed> of_zone(shape_.zone_sizes.size());
+    std::vector<Fixed> of_group(shape_.groups.size());
+    const auto is_full = [&](size_t group) {
+      return of_group[group] >= shape_.groups[group].cap();
+    };
     std::vector<Index> order;
     size_t left = shape_.copies * kPartitions;
     for (Index i = 0; i < members_.size(); ++i) {
       quotas_.push_back(shape_.shares[i] >> kFractionBits);
-      of_zone[shape_.zone_of[i]] += quotas_[i] * kOne;
+      for (const size_t group : shape_.groups_of[i]) of_group[group] += quotas_[i] * kOne;
       left -= quotas_[i];
       order.push_back(i);
     }
@@ -243,13 +286,13 @@ class Placer {
     });
     for (const bool fractions_only : {true, false}) {
       for (const Index i : order) {
-        const size_t zone = shape_.zone_of[i];
-        const bool full = quotas_[i] >= kPartitions || of_zone[zone] >= shape_.ZoneCap(zone);
+        const bool full =
+            quotas_[i] >= kPartitions || std::ranges::any_of(shape_.groups_of[i], is_full);
         const bool has_more = (shape_.shares[i] >> kFractionBits) < quotas_[i];
         if (left == 0 || full || has_more) continue;
         if (fractions_only && (shape_.shares[i] & kFraction) == 0) continue;
         ++quotas_[i];
-        of_zone[zone] += kOne;
+        for (const size_t group : shape_.groups_of[i]) of_group[group] += kOne;
         --left;
       }
     }
@@ -332,7 +375,9 @@ class Placer {
   // partitions in `without`, whose moves are planned but not applied yet.
   std::optional<Move> BestMove(Index from, Index to, std::span<const Partition> without) const {
     PartitionSet movable = holdings_[from] & ~holdings_[to];
-    if (shape_.zone_of[from] != shape_.zone_of[to]) movable &= ~full_in_zone_[shape_.zone_of[to]];
+    for (const size_t group : shape_.groups_of[to]) {
+      if (std::ranges::count(shape_.groups_of[from], group) == 0) movable &= ~full_[group];
+    }
     for (const Partition p : without) movable.reset(p);
     if (movable.none()) return std::nullopt;
     const auto is_movable = [&movable](Partition p) { return movable.test(p); };
@@ -448,8 +493,8 @@ class Placer {
   // For each member: how many rows name it, and which ones.
   std::vector<size_t> held_;
   std::vector<PartitionSet> holdings_;
-  // For each zone: the partitions of which it has as many copies as it may have.
-  std::vector<PartitionSet> full_in_zone_;
+  // For each group: the partitions of which it has as many copies as it may have.
+  std::vector<PartitionSet> full_;
   mutable std::vector<std::vector<Partition>> preferred_;  // what PreferredBy has worked out
   std::vector<size_t> quotas_;
 };

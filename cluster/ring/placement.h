@@ -1,6 +1,6 @@
 // Chooses the owners of all partitions. The resulting table gives each member a share in proportion
-// to its weight, keeps the replicas of a partition in different zones, and differs as little as
-// possible from the previous table.
+// to its weight, keeps the replicas of a partition on different machines and in different zones,
+// and differs as little as possible from the previous table.
 //
 // Only the node that proposes a change of the members computes the table, and the members agree on
 // the table itself. So later releases are free to compute it differently. The result still depends
@@ -19,8 +19,9 @@
 namespace cartwheel::cluster {
 
 // Returns how many partitions each member should hold, in the order of `members`. A share is in
-// proportion to the member's weight, with two limits: a member holds each partition at most once,
-// and a zone holds no more replicas of a partition than MostPerZone allows in its region.
+// proportion to the member's weight, with limits: a member holds each partition at most once,
+// and so does a machine if there are n machines. A zone holds no more replicas of a partition than
+// MostPerZone allows in its region.
 std::vector<double> FairShares(std::span<const Member> members, size_t n);
 
 // Returns how many replicas of one partition may be in one zone: the smallest limit that leaves

@@ -38,6 +38,8 @@ struct Member {
   bool gone = false;    // declared dead: no node waits for data that only this member holds
   std::string region{kDefaultRegion};
   bool has_planned_weight = false;  // CLUSTER COMMIT is going to change `weight`
+  // Only for placement: the host that the member shares with other members, or "".
+  std::string machine{};
 
   bool operator==(const Member&) const = default;
 };

@@ -179,6 +179,11 @@ bool IsPrintable(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return ' ' <= c && c <= '~'; });
 }
 
+std::string_view MachineOf(const TopologyMember& member) {
+  const std::string_view host = member.address.host;
+  return host == "localhost" || host == "::1" ? "127.0.0.1" : host;
+}
+
 // ---- changes
 
 // Chooses the owners in `after` anew. They stay as they are if N and the members with a weight have
@@ -301,6 +306,15 @@ std::vector<Member> RingMembers(const Topology& topology) {
 // A member that is gone keeps its weight, and so its partitions, while weight 0 is only planned.
 std::vector<Member> OwningMembers(const Topology& topology) {
   std::vector<Member> members = RingMembers(topology);
+  // Two members with one port share no machine: one of the addresses is out of date.
+  std::map<std::string_view, std::set<uint16_t>> ports;
+  for (const TopologyMember& member : topology.members) {
+    if (member.weight > 0) ports[MachineOf(member)].insert(member.address.port);
+  }
+  for (size_t i = 0; i < members.size(); ++i) {
+    const std::string_view machine = MachineOf(topology.members[i]);
+    if (ports[machine].size() > 1) members[i].machine = machine;
+  }
   std::erase_if(members, [](const Member& member) { return member.weight == 0; });
   return members;
 }

@@ -201,6 +201,40 @@ TEST(PlacementProperty, EveryMemberHoldsItsShareRoundedDownOrUp) {
   }
 }
 
+TEST(PlacementProperty, NoMachineHasTwoCopiesIfThereAreEnoughMachines) {
+  for (uint64_t seed = 200; seed < 210; ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    uint64_t next_id = 1;
+    Members members;
+    OwnerTable table;
+    const auto machine_of = [seed](NodeId node) {
+      return static_cast<uint64_t>(node) % (3 + seed % 3);
+    };
+    for (int step = 0; step < 16; ++step) {
+      members = RandomMembers(random, next_id, members);
+      std::set<uint64_t> machines;
+      for (Member& member : members) {
+        machines.insert(machine_of(member.node));
+        member.machine = std::to_string(machine_of(member.node));
+        member.zone = std::to_string(machine_of(member.node) % (1 + seed % 4));
+      }
+      table = Place(table, members, 3);
+      CheckTable(table, members, 3);
+      ASSERT_EQ(Place(table, members, 3).nodes, table.nodes);
+      for (size_t p = 0; p < kPartitions; ++p) {
+        std::set<uint64_t> used;
+        for (const NodeId node : RowOf(table, p)) used.insert(machine_of(node));
+        ASSERT_EQ(used.size(), std::min<size_t>(machines.size(), 3));
+      }
+      const auto shares = FairShares(members, 3);
+      auto held = Held(table);
+      for (size_t i = 0; i < members.size(); ++i)
+        ASSERT_NEAR(static_cast<double>(held[members[i].node]), shares[i], 1.0);
+    }
+  }
+}
+
 // ---- P16, as a table
 
 struct Change {
