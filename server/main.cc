@@ -1,4 +1,5 @@
 // cartwheel-server: reads the configuration, opens the store, serves.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
@@ -9,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <utility>
 #include <vector>
@@ -21,6 +23,7 @@
 #include "server/acl/user_files.h"
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
+#include "server/config/local_nodes.h"
 #include "server/core/cache_mark.h"
 #include "server/core/client_words.h"
 #include "server/core/importer.h"
@@ -30,6 +33,7 @@
 #include "server/shell/background.h"
 #include "server/shell/check_data.h"
 #include "server/shell/running_mark.h"
+#include "server/shell/supervisor.h"
 #include "server/shell/uv_loop.h"
 #include "server/shell/uv_machine.h"
 #include "server/stats/persistence_watch.h"
@@ -246,16 +250,12 @@ cluster::RunStart BeginRun(const Config& config, uint64_t nonce, storage::Engine
           .has_torn_log = engine.persistence().torn_bytes > 0};
 }
 
-int Serve(CommandLine command_line) {
-  IgnoreHarmlessSignals();
-  EndWhenAsked();
+// A local node beside others leaves the pid file and the service manager to its Supervisor.
+int RunNode(CommandLine command_line, const Supervisor::OnReady& on_ready) {
   Config& config = command_line.config;
-  config.machine_memory = MachineMemory();
-  const bool has_manager = HasManager(config.supervised);
-  std::optional<Background> background;
-  // systemd would take the end of the process that it started for the end of the service.
-  if (config.daemonize && !has_manager) background.emplace();
-  if (auto opened = OpenLog(config.logfile, config.loglevel); !opened) return Fail(opened.error());
+  config.machine_memory = MachineMemory() / config.cluster_local_nodes;
+  const bool is_service = config.cluster_local_nodes == 1;
+  const bool has_manager = is_service && HasManager(config.supervised);
   const auto cluster_config = ClusterConfigOf(config);
   if (!cluster_config) return Fail(cluster_config.error());
   if (const auto line = WhyOpenToStrangers(config, *cluster_config)) LogWarning(*line);
@@ -264,7 +264,7 @@ int Serve(CommandLine command_line) {
   if (!users) return Fail(users.error());
   TlsContext tls;
   if (const auto loaded = tls.Load(config); !loaded) return Fail(loaded.error());
-  const int io_threads = IoThreadsOf(config.io_threads);
+  const int io_threads = IoThreadsOf(config.io_threads, config.cluster_local_nodes);
   const int clients_that_fit =
       RaiseFileLimit(config.maxclients, MostMembers(*cluster_config), io_threads);
   if (clients_that_fit < config.maxclients) {
@@ -335,10 +335,9 @@ int Serve(CommandLine command_line) {
       return Fail(joined.error());
     }
   }
-  std::optional<PidFile> pid_file(std::in_place, config.pidfile);
+  std::optional<PidFile> pid_file(std::in_place, is_service ? config.pidfile : "");
   LogStart(command_line, server);
-  if (background) background->Ready();
-  if (has_manager) NotifyManager("READY=1");
+  on_ready();
   const bool all_over = loop.Run();
   if (has_manager) NotifyManager("STOPPING=1");
   if (auto ended = server.parts().replica.MarkEnd(); !ended) {
@@ -354,6 +353,51 @@ int Serve(CommandLine command_line) {
     std::_Exit(status);
   }
   return status;
+}
+
+// A node that starts again reads the file again, as CONFIG REWRITE may have changed it.
+int RunLocalNode(CommandLine line, std::span<const std::string> args, int index, bool is_restart,
+                 const Supervisor::OnReady& on_ready) {
+  if (is_restart && !line.config.config_file.empty() && std::ranges::count(args, "-") == 0) {
+    auto again = ParseCommandLine(args);
+    if (!again) return Fail(again.error());
+    again->config.cluster_local_nodes = line.config.cluster_local_nodes;
+    line = *std::move(again);
+    SetLogLevel(line.config.loglevel);
+  }
+  if (index > 0 || is_restart) line.to_import.clear();
+  line.config = ForLocalNode(line.config, index);
+  SetNumberInLog(index + 1);
+  return RunNode(std::move(line), on_ready);
+}
+
+int Serve(const CommandLine& line, std::span<const std::string> args) {
+  IgnoreHarmlessSignals();
+  EndWhenAsked();
+  const Config& config = line.config;
+  const bool has_manager = HasManager(config.supervised);
+  std::optional<Background> background;
+  // systemd would take the end of the process that it started for the end of the service.
+  if (config.daemonize && !has_manager) background.emplace();
+  if (auto opened = OpenLog(config.logfile, config.loglevel); !opened) return Fail(opened.error());
+  const auto tell_ready = [&] {
+    if (background) background->Ready();
+    if (has_manager) NotifyManager("READY=1");
+  };
+  if (config.cluster_local_nodes == 1) return RunNode(line, tell_ready);
+
+  if (!config.memory_only()) mkdir(config.dir.c_str(), 0700);  // the nodes report a failure
+  const auto run_node = [&](int index, bool is_restart, const Supervisor::OnReady& on_ready) {
+    return RunLocalNode(line, args, index, is_restart, [&] {
+      if (background) LeaveTerminal();
+      on_ready();
+    });
+  };
+  std::optional<PidFile> pid_file;
+  return Supervisor(config.cluster_local_nodes, run_node).Run([&] {
+    pid_file.emplace(config.pidfile);
+    tell_ready();
+  });
 }
 
 int CheckFiles(const Config& config) {
@@ -380,7 +424,7 @@ int Main(std::span<const std::string> args) {
     }
     case CommandLine::Action::kServe: break;
   }
-  return Serve(std::move(*command_line));
+  return Serve(*command_line, args);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "server/config/config.h"
 #include "server/config/config_file.h"
 #include "server/config/config_reader.h"
+#include "server/config/local_nodes.h"
 #include "server/config/secret_files.h"
 #include "server/text/config_text.h"
 
@@ -132,7 +133,7 @@ Result ReadSources(const Words& words, ConfigReader& reader, Config& config) {
   if (Result read = ReadSecretFiles(config); !read) return read;
   // What no option says alone.
   if (auto cluster = ClusterConfigOf(config); !cluster) return std::unexpected(cluster.error());
-  return {};
+  return CheckLocalNodes(config);
 }
 
 }  // namespace

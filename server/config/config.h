@@ -133,6 +133,8 @@ struct Config {
   bool cluster_enabled = false;            // members come and go
   std::vector<std::string> cluster_join;   // HOST:PORT each: whom to ask for a cluster
   int cluster_port = 0;                    // 0: `port` and 10000
+  int cluster_local_nodes = 1;
+  int local_node = 0;  // is no option: which of those this is, from 0 (local_nodes.h)
   std::string cluster_zone;
   std::string cluster_region{cluster::kDefaultRegion};
   int cluster_weight = 100;

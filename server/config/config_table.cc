@@ -287,6 +287,10 @@ constexpr Option kOptions[] = {
      "The port, TCP and UDP, on which this node listens for the others, with cluster-enabled; 0: "
      "10000 more than `port`. Who reaches it can read and write everything: keep it in a private "
      "network."},
+    {"cluster-local-nodes", kCluster, kAtStart, Int{&Config::cluster_local_nodes, 1, 64},
+     "How many nodes to run on this machine, to use its cores; needs cluster-join. Each further "
+     "node takes the next ports, and a directory in `dir`. Limits such as maxmemory count for each "
+     "node."},
     {"cluster-zone", kCluster, kAtStart, TextField{&Config::cluster_zone, kAddress},
      "What this node fails together with, as a rack or a building: the copies of a key are put "
      "into different zones as far as there are enough. Counts when the node joins."},

@@ -8,6 +8,7 @@
 
 #include "server/acl/user_files.h"
 #include "server/config/config_file.h"
+#include "server/config/local_nodes.h"
 #include "server/core/cache_mark.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/node_driver.h"
@@ -54,8 +55,8 @@ OptionChanges::Result OptionChanges::Check(Args names_and_values, const Config& 
   if (config_.dyn_w != before.dyn_w && config_.dyn_w > config_.dyn_n)
     return SetFailed("dyn-w", fmt::format("W must be between 1 and N={}", config_.dyn_n));
   if (const int wanted = config_.maxclients; wanted > before.maxclients) {
-    const int fit =
-        RaiseFileLimit(wanted, before.cluster_nodes.size(), IoThreadsOf(config_.io_threads));
+    const int fit = RaiseFileLimit(wanted, before.cluster_nodes.size(),
+                                   IoThreadsOf(config_.io_threads, config_.cluster_local_nodes));
     if (fit < wanted) {
       return SetFailed("maxclients",
                        "The operating system is not able to handle the specified number of "
@@ -134,7 +135,7 @@ OptionChanges::Result OptionChanges::Rewrite() {
   if (config_.config_file.empty())
     return std::unexpected("ERR The server is running without a config file");
   const auto old_text = ReadFile(config_.config_file);
-  std::string text = RewriteConfigText(InUtf8(old_text.value_or("")), config_);
+  std::string text = RewriteConfigText(InUtf8(old_text.value_or("")), ForLocalNode(config_, 0));
   Users users = access_.ForFiles();
   if (config_.aclfile.empty()) text = WithUserLines(text, users);
   const auto written = text.size() <= kMaxConfigBytes

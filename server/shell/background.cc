@@ -21,6 +21,13 @@ namespace {
 
 }  // namespace
 
+void LeaveTerminal() {
+  if (const int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC); nowhere >= 0) {
+    for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) dup2(nowhere, file);
+    close(nowhere);
+  }
+}
+
 Background::Background() {
   int ends[2] = {-1, -1};
   const pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
@@ -43,10 +50,7 @@ Background::~Background() {
 
 void Background::Ready() {
   if (told_ < 0) return;
-  if (const int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC); nowhere >= 0) {
-    for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) dup2(nowhere, file);
-    close(nowhere);
-  }
+  LeaveTerminal();
   const char byte = 1;
   (void)!write(told_, &byte, 1);
   close(std::exchange(told_, -1));

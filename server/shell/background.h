@@ -3,6 +3,9 @@
 
 namespace cartwheel::server {
 
+// Connects standard input, output and error to /dev/null.
+void LeaveTerminal();
+
 class Background {
  public:
   // Returns in the new process alone. The caller's waits until that one is ready, or has ended, and

@@ -20,9 +20,9 @@ constexpr int IoThreadsFor(int cores) {
   return cores < 4 ? 1 : std::min(cores - 1, 8);
 }
 
-// Returns the number of threads that this value of `io-threads` means here.
-inline int IoThreadsOf(int option) {
-  return option != 0 ? option : IoThreadsFor(UsableCores());
+// Returns the number of threads that this value of `io-threads` means for each of `nodes` here.
+inline int IoThreadsOf(int option, int nodes) {
+  return option != 0 ? option : IoThreadsFor(UsableCores() / nodes);
 }
 
 }  // namespace cartwheel::server

@@ -129,6 +129,10 @@ std::expected<void, std::string> OpenLog(const std::string& path, LogLevel level
   return {};
 }
 
+void SetNumberInLog(int number) {
+  Logger()->set_pattern(fmt::format("[{}] {}", number, kPattern));
+}
+
 void SetLogLevel(LogLevel level) {
   Logger()->set_level(kLevels[static_cast<size_t>(level)]);
 }

@@ -21,6 +21,9 @@ enum class LogLevel : uint8_t { kDebug, kVerbose, kNotice, kWarning };
 // says why the file cannot be written.
 std::expected<void, std::string> OpenLog(const std::string& path, LogLevel level);
 
+// Begins each line with the number, for nodes that share a log. Call it after OpenLog.
+void SetNumberInLog(int number);
+
 // CONFIG SET loglevel.
 void SetLogLevel(LogLevel level);
 

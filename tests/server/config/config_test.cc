@@ -109,6 +109,7 @@ const std::map<std::string_view, std::vector<std::string>> kOtherValues = {
     {"cluster-enabled", {"yes"}},
     {"cluster-join", {"a:1", "[::1]:7000 node-3.example:65535"}},
     {"cluster-port", {"1", "65535"}},
+    {"cluster-local-nodes", {"4"}},
     {"cluster-zone", {"rack-1"}},
     {"cluster-region", {"west"}},
     {"cluster-weight", {"1", "10000"}},

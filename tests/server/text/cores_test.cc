@@ -32,7 +32,7 @@ TEST(Cores, SmallMachinesGetNoIoThreadsAndLargeOnesSeven) {
   EXPECT_EQ(IoThreadsFor(3), 1);
   EXPECT_EQ(IoThreadsFor(4), 3);
   EXPECT_EQ(IoThreadsFor(64), 8);
-  EXPECT_EQ(IoThreadsOf(20), 20);
+  EXPECT_EQ(IoThreadsOf(20, 1), 20);
 }
 
 }  // namespace
