@@ -94,7 +94,7 @@ void ReplySlotRange(CommandContext& context, const Member& member, Node::Range r
   }
 }
 
-// Whether CLUSTER SLOTS names the coordinator as the one primary. That is for the libraries on
+// Whether CLUSTER SLOTS names just one primary. That is for the libraries on
 // which tools add up what the primaries say. It cannot be for all: when a node dies, phpredis tries
 // only the other primaries. At cluster-client-port the sums are right with a primary on every node.
 bool SeesOnePrimary(const Session& session, const Config& config, const Member& member) {
@@ -102,7 +102,8 @@ bool SeesOnePrimary(const Session& session, const Config& config, const Member& 
   const bool adds_up = session.settings.name.starts_with("ioredis") ||
                        session.settings.library_name.starts_with("node-redis");
   return adds_up && config.cluster_client_port == 0 && member.is_formed() &&
-         member.node().routing().IsOneTeam();
+         (member.node().routing().IsOneTeam() ||
+          (config.dyn_one_coordinator && !config.cluster_redirect));
 }
 
 // Keys of this node's replica, `count` at most. With MD5 or tag rules they can lie anywhere.
@@ -170,7 +171,9 @@ void ClusterSlots(CommandContext& context, const Config& config, const Member& m
   const ClusterMap map = member.MapFor(context.session);
   if (SeesOnePrimary(context.session, config, member)) {
     const cluster::Node& self = member.node();
-    const auto nodes = PrimaryAndReplicas(self.ring(), map, self.routing().CoordinatorOf({}));
+    const auto nodes = self.routing().IsOneTeam()
+                           ? PrimaryAndReplicas(self.ring(), map, self.routing().CoordinatorOf({}))
+                           : PrimaryAndReplicas(map, HostOf(context.session.endpoint.address));
     if (!nodes.empty()) {
       context.reply.Array(1);
       return ReplySlotRange(context, member, {.first = 0, .last = cluster::kSlotCount - 1}, nodes);

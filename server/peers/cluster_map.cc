@@ -6,6 +6,7 @@
 
 #include "cluster/base/node_name.h"
 #include "cluster/base/slot.h"
+#include "storage/checksum.h"
 
 namespace cartwheel::server {
 namespace {
@@ -60,6 +61,18 @@ std::vector<const ClusterMap::Node*> PrimaryAndReplicas(const cluster::Ring& rin
     if (node.listed() && std::ranges::binary_search(ring.owners_of_all(), node.id))
       nodes.insert(node.id == coordinator ? nodes.begin() : nodes.end(), &node);
   }
+  return nodes;
+}
+
+std::vector<const ClusterMap::Node*> PrimaryAndReplicas(const ClusterMap& map,
+                                                        std::string_view host) {
+  std::vector<const ClusterMap::Node*> nodes;
+  for (const ClusterMap::Node& node : map.nodes) {
+    if (!node.slots.empty()) nodes.push_back(&node);
+  }
+  std::ranges::sort(nodes, {}, [host](const ClusterMap::Node* node) {
+    return storage::ChecksumOf(host, static_cast<uint64_t>(node->id));
+  });
   return nodes;
 }
 

@@ -6,13 +6,13 @@
 // every node here is the first owner of something. A node that is lost leaves the map, and its
 // slots go to the next owner, until it is back.
 //
-// While one node coordinates all keys, some clients are told another map: one primary for all
-// slots, and the other owners as its replicas (PrimaryAndReplicas). A client that asks every
-// primary for its keys then sees each key once.
+// Some clients are told another map: one primary for all slots, and other nodes as its replicas
+// (PrimaryAndReplicas). A client that asks every primary for its keys then sees each key once.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/base/node_id.h"
@@ -58,6 +58,11 @@ void AssignSlots(const cluster::Ring& ring, ClusterMap& map);
 std::vector<const ClusterMap::Node*> PrimaryAndReplicas(const cluster::Ring& ring,
                                                         const ClusterMap& map,
                                                         cluster::NodeId coordinator);
+
+// The same for several teams: all listed nodes with slots. The order depends on the client's host,
+// so that the clients of many hosts use many nodes.
+std::vector<const ClusterMap::Node*> PrimaryAndReplicas(const ClusterMap& map,
+                                                        std::string_view host);
 
 // 40 hex digits, as Redis's node ids, the same wherever it is asked.
 std::string RedisNodeId(uint64_t cluster_id, cluster::NodeId node);

@@ -114,6 +114,25 @@ TEST_F(ClusterCommands, IoredisAndNodeRedisSeeTheCoordinatorAsTheOnePrimary) {
   EXPECT_EQ(Listed(2).size(), 3U);
 }
 
+TEST(ClusterOfFive, IoredisSeesOnePrimaryAndTheSameAtEachNode) {
+  ClusterTester nodes(5, {}, {}, std::vector<ClientAddress>(5, {.host = "10.0.0.1", .port = 7000}));
+  std::set<std::string> primaries;
+  for (size_t at = 0; at < 5; ++at) {
+    for (size_t of = 0; of < 5; ++of) {
+      nodes.at(at).server().parts().member.LearnClientAddress(ClusterTester::IdOf(of),
+                                                              {.host = "10.0.0.1", .port = 7000});
+    }
+    nodes.Run(at, "CLIENT SETNAME ioredis-cluster(refresher)");
+    const resp::Reply slots = nodes.Ask(at, "client", "CLUSTER SLOTS");
+    ASSERT_EQ(slots.elements.size(), 1U);
+    ASSERT_EQ(slots.elements[0].elements.size(), 2U + 5U);
+    primaries.insert(slots.elements[0].elements[2].elements[2].text);
+  }
+  EXPECT_EQ(primaries.size(), 1U);
+  nodes.Run(0, "CONFIG SET cluster-redirect yes");
+  EXPECT_GT(nodes.Ask(0, "client", "CLUSTER SLOTS").elements.size(), 1U);
+}
+
 TEST_F(ClusterCommands, NodesAreLinesOfEightFieldsAndSlots) {
   const std::string text = cluster_.Ask(0, "client", "CLUSTER NODES").text;
   EXPECT_EQ(std::ranges::count(text, '\n'), 3);
