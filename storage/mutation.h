@@ -138,6 +138,7 @@ enum class Mutation : uint8_t {
   kAnswersWithoutEnding,    // a block that may still commit counts as aborted
   kForgetsBeforeApplied,    // an outcome goes while intents remain
   kReadsPastIntent,         // a read does not wait for an intent
+  kAnswersDirtyReads,       // a read shows a write that other owners still lack
   kWritesPastIntent,        // a write does not wait for an intent
   kNoIntentForReadKey,      // a key that a block has only read gets no intent
   kAppliesAnyIntent,        // the intent of an aborted block is applied
@@ -269,6 +270,7 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "answers-without-ending",
     "forgets-before-applied",
     "reads-past-intent",
+    "answers-dirty-reads",
     "writes-past-intent",
     "no-intent-for-read-key",
     "applies-any-intent",

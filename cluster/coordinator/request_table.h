@@ -58,6 +58,12 @@ class RequestTable {
   }
   void Erase(RequestId id) { by_id_.erase(id); }
   size_t size() const { return by_id_.size(); }
+  // Whether a request that began before `id` has no outcome yet.
+  bool HasWaitingBefore(RequestId id) const {
+    return std::ranges::any_of(by_id_, [id](const auto& each) {
+      return each.first < id && each.second->stage == RequestHead::Stage::kWaits;
+    });
+  }
 
   Request* Find(RequestId id) {
     const auto found = by_id_.find(id);

@@ -34,13 +34,28 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   // latest owners yet.
   const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
   if (owns && is_fit(self_)) return self_;
-  auto fit = std::ranges::find_if(owners, [&](NodeId node) {
-    return is_fit(node) && parts_.copies.IsComplete(node, partition);
-  });
-  if (fit == owners.end()) fit = std::ranges::find_if(owners, is_fit);
+  TeamId in_order(owners.begin(), owners.end());
+  if (!writes) SortForReads(in_order);
+  for (const NodeId node : in_order) {
+    if (is_fit(node) && parts_.copies.IsComplete(node, partition)) return node;
+  }
+  const auto fit = std::ranges::find_if(owners, is_fit);
   if (fit != owners.end()) return *fit;
   const auto healthy = std::ranges::find_if(owners, [this](NodeId n) { return TakesCommands(n); });
   return owns || healthy == owners.end() ? self_ : *healthy;
+}
+
+// Each node has its own order of its peers, as in the rounds of a tournament. So most reads of a
+// gateway go to a few peers, which also ask it in turn: questions and replies share their packets.
+void Routing::SortForReads(TeamId& owners) const {
+  const std::span<const NodeId> all = ring_.near();
+  const auto index_of = [all](NodeId node) {
+    return std::ranges::lower_bound(all, node) - all.begin();
+  };
+  const NodeId first = all[(std::ssize(all) - index_of(self_)) % std::ssize(all)];
+  std::ranges::sort(owners, {}, [first](NodeId node) {
+    return static_cast<uint64_t>(node) - static_cast<uint64_t>(first);  // wraps around
+  });
 }
 
 bool Routing::AreOfOneTeam(std::string_view key, std::string_view other) const {

@@ -80,6 +80,7 @@ class Routing {
   std::vector<NodeId> Healthy() const;
 
  private:
+  void SortForReads(TeamId& owners) const;
   bool TakesCommands(NodeId node) const {
     return IsHealthy(node) && peers_.status().PhaseOf(node) != PeerPhase::kStops;
   }

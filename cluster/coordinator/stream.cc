@@ -29,6 +29,13 @@ std::optional<Stream::Goal> Stream::GoalOf(Partition partition, const Levels& le
   return goal;
 }
 
+bool Stream::HasWaitingBefore(RequestId id) const {
+  for (const Write& write : writes_.all()) {
+    if (!write.has_ended && !write.is_acknowledged) return write.id < id;
+  }
+  return false;
+}
+
 Stream::Write& Stream::Add(RequestId id, const KeyRef& ref) {
   if (writes_.empty()) next_look_us_ = INT64_MAX;
   Write& write = writes_.Add();

@@ -100,6 +100,8 @@ class Stream {
     if (!write.dots.empty()) --changes_[write.partition];
     writes_.End(write);
   }
+  // Whether a write that began before `id` has not reached its goal yet.
+  bool HasWaitingBefore(RequestId id) const;
   // Whether the stream has a write that has changed the partition.
   bool HasAnyOf(Partition partition) const { return changes_[partition] > 0; }
 

@@ -78,6 +78,11 @@ class Writes {
   bool MayHaveAnyOf(Partition partition) const {
     return table_.size() > 0 || stream_.HasAnyOf(partition);
   }
+  // HaveEnded says whether all writes that began before the Mark have their outcome in this region.
+  RequestId Mark() { return numbers_.Take(); }
+  bool HaveEnded(RequestId mark) const {
+    return !stream_.HasWaitingBefore(mark) && !table_.HasWaitingBefore(mark);
+  }
   // Whether writes of this turn have copies that Committed is still going to send.
   bool has_unsent_copies() const { return !written_.empty(); }
 

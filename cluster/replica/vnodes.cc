@@ -210,7 +210,8 @@ Dot Vnodes::Mint(Partition partition, uint64_t count) {
 }
 
 void Vnodes::Receive(Partition partition, Dot dot) {
-  received_.push_back({partition, dot, receipts_++});
+  received_.push_back({partition, dot, receipts_});
+  CountReceipt(partition);
 }
 
 void Vnodes::ForgetReceiptsSince(uint64_t receipts) {

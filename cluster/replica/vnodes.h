@@ -108,6 +108,10 @@ class Vnodes {
   // ForgetReceiptsSince undoes this turn's calls of Receive since `receipts` returned that number.
   uint64_t receipts() const { return receipts_; }
   void ForgetReceiptsSince(uint64_t receipts);
+  // Counts a receipt of a write whose dot is not known.
+  void CountReceipt(Partition partition) { last_receipts_[partition] = ++receipts_; }
+  // Returns what `receipts` was just after the partition's latest receipt.
+  uint64_t LastReceiptOf(Partition partition) const { return last_receipts_[partition]; }
   // Returns the partition's received dots as they will be once this turn's batch is committed.
   ReceivedDots ReceivedWithTurn(Partition partition);
 
@@ -181,6 +185,7 @@ class Vnodes {
   std::string entry_;               // the journal entry of this turn
   std::string scratch_;
   uint64_t receipts_ = 0;
+  std::array<uint64_t, kPartitions> last_receipts_{};
   uint64_t losses_ = 0;
   uint64_t stored_losses_ = 0;
   uint64_t next_entry_ = 0;

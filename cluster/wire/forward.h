@@ -148,6 +148,28 @@ constexpr MessageKind<ForwardReply> KindOf(MessageType<7>) {
   return {"ForwardReply", Taker::kServer};
 }
 
+// Asks for a WritesEnded with the same number, once the writes that the receiver has begun so far
+// wait for no owner any more.
+struct AwaitWrites {
+  uint64_t number = 0;
+
+  static void Fields(auto& io, auto& m) { io.Varint(m.number); }
+  bool operator==(const AwaitWrites&) const = default;
+};
+constexpr MessageKind<AwaitWrites> KindOf(MessageType<86>) {
+  return {"AwaitWrites", Taker::kServer};
+}
+
+struct WritesEnded {
+  uint64_t number = 0;
+
+  static void Fields(auto& io, auto& m) { io.Varint(m.number); }
+  bool operator==(const WritesEnded&) const = default;
+};
+constexpr MessageKind<WritesEnded> KindOf(MessageType<87>) {
+  return {"WritesEnded", Taker::kServer};
+}
+
 // The sender has finished waiting for its links after its start, and now takes forwarded commands.
 struct Started {
   static void Fields(auto& /*io*/, auto& /*m*/) {}

@@ -18,6 +18,8 @@ namespace {
 
 // When this many calls of one client are under way, the client's next request waits.
 constexpr size_t kMostCallsOfClient = 1024;
+// So it does behind a delayed reply of this size, which no limit of the client's output counts.
+constexpr size_t kLargeDelayedReply = 64UL << 10;
 // When this many forwarded writes of one client to one key are under way, the next such write
 // waits. The coordinator runs them one after the other, and each may need a round trip of its own.
 // The last one still has to meet its deadline.
@@ -292,7 +294,12 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   auto& asking = session.seen.asking();
   if (session.replies.awaited() == 0) asking.reset();
   const bool only_reads = command.HasFlag(kReadOnly);
-  if (only_reads && router_.ReadLocally(command, args, options, time, session.writer())) return;
+  const size_t begin = session.replies.Begin();
+  if (only_reads &&
+      router_.ReadLocally(command, args, options, time, session.writer(), local_read_)) {
+    if (!local_read_.writers.empty()) DelayReply(session, begin, counted_as, time);
+    return;
+  }
   const ReplyPlace place = Reserve(session, counted_as);
   if (MayBlock(command, args) && !session.exec.is_running) {
     blocking_.waits().Begin(place, command, args, options, routing(), time);
@@ -352,6 +359,17 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   // have finished, and its next reads can be local again.
   const bool drains = asking && asking->keeps_from_reading_alone;
   if (is_ordered || drains || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
+}
+
+// Takes the reply of a dirty local read back out of the client's output.
+void ClusterCalls::DelayReply(Session& session, size_t begin, const Command* counted_as,
+                              cluster::Time now) {
+  Reply reply{session.replies.Take(begin), local_read_.summary};
+  reply.uncommitted = member_.HasUncommitted();
+  const bool is_large = reply.bytes.size() >= kLargeDelayedReply;
+  coordinator_.dirty_reads().Delay({Reserve(session, counted_as), std::move(reply)},
+                                   local_read_.writers, now);
+  if (is_large || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
 }
 
 // An update may wait for other nodes before it writes. This function notes the update's keys, whose
@@ -454,7 +472,8 @@ bool ClusterCalls::WatchLocally(Session& session, Args args, Now now) {
   writer.Array(1);
   const size_t head = state.bytes.size();
   if (session.replies.awaited() > 0 ||
-      !router_.ReadLocally(*FindCommand(args[0]), args, options, driver_.TimeOf(now), writer) ||
+      !router_.ReadLocally(*FindCommand(args[0]), args, options, driver_.TimeOf(now), writer,
+                           local_read_) ||
       !ErrorTextOf(std::string_view(state.bytes).substr(head)).empty())
     return false;
   TakeStates(session.transaction, state);
@@ -548,6 +567,10 @@ void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& messa
     forwarded_.On(from, *forward, time);
   } else if (const auto* const reply = std::get_if<cluster::ForwardReply>(&message)) {
     router_.On(from, *reply, time);
+  } else if (const auto* const question = std::get_if<cluster::AwaitWrites>(&message)) {
+    coordinator_.dirty_reads().On(from, *question);
+  } else if (const auto* const answer = std::get_if<cluster::WritesEnded>(&message)) {
+    coordinator_.dirty_reads().On(from, *answer);
   } else if (std::holds_alternative<cluster::Ping>(message)) {
     forwarded_.OnPing(from, time);
   } else {
@@ -564,6 +587,7 @@ void ClusterCalls::PeerUp(Now now) {
 void ClusterCalls::PeerDown(cluster::NodeId peer, Now now) {
   blocking_.PeerDown(peer);
   forwarded_.PeerDown(peer);
+  coordinator_.dirty_reads().PeerDown(peer);
   router_.PeerDown(peer, driver_.TimeOf(now));
 }
 
@@ -590,7 +614,8 @@ void ClusterCalls::Tick(Now now) {
 int64_t ClusterCalls::NextDeadline() const {
   if (!results_.empty()) return 0;
   return std::min({router_.NextDeadline(), blocking_.NextDeadline(), forwarded_.NextDeadline(),
-                   coordinator_.NextDeadline(), holds_until_us_});
+                   coordinator_.NextDeadline(), coordinator_.dirty_reads().NextDeadline(),
+                   holds_until_us_});
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {
@@ -602,7 +627,9 @@ void ClusterCalls::Committed(bool committed, Now now) {
   if (tagging_epoch_ != member_.tagging().epoch) FollowTagging(now);
   coordinator_.OnCommit(committed);
   forwarded_.Committed(committed);
-  router_.Committed(driver_.TimeOf(now));
+  const cluster::Time time = driver_.TimeOf(now);
+  coordinator_.dirty_reads().Committed(committed, time);
+  router_.Committed(time);
   driver_.availability().Release(
       [this](cluster::NodeId peer) { return router_.forwarder().Awaits(peer); });
 }

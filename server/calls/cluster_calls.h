@@ -116,6 +116,7 @@ class ClusterCalls final : public Calls {
   void BeginWait(Session& session, cluster::CopiesWait::Terms terms, Now now);
   void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
              Now now);
+  void DelayReply(Session& session, size_t begin, const Command* counted_as, cluster::Time now);
   bool NeedsPausedKey(const Session& session, const Command& command, Args args);
   void FollowTagging(Now now);
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
@@ -155,6 +156,7 @@ class ClusterCalls final : public Calls {
   int64_t holds_until_us_ = INT64_MAX;  // set while commands wait for paused keys
   size_t results_of_turn_ = 0;
   cluster::Slack slack_;             // says when to shrink the buffers of results_ and delivered_
+  LocalRead local_read_;             // scratch, reused
   CallResults delivered_;            // scratch, reused
   std::vector<size_t> key_indexes_;  // scratch, reused
 };

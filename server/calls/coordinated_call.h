@@ -17,6 +17,7 @@
 #include "cluster/record/owned_container.h"
 #include "server/calls/call_options.h"
 #include "server/calls/call_stage.h"
+#include "server/calls/dirty_reads.h"
 #include "server/calls/kept_command.h"
 #include "server/calls/origin.h"
 #include "server/calls/pending_writes.h"
@@ -57,6 +58,7 @@ struct CallReads {
   // The merged answer of a call with a single key. It is valid only while the ReadDone is handled.
   const cluster::Container* only = nullptr;
   std::optional<cluster::ReadOutcome> failure;
+  Writers writers;
   cluster::IntentState intent = cluster::IntentState::kNone;  // on any of the keys
   Missed missed = Missed::kNothing;
   int64_t awaits_copy_until_us = 0;  // when the wait for another region's copy ends

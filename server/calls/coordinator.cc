@@ -128,8 +128,8 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
       case kBlockRuns:
       case kAwaitsSlice: return;
 
-      case kHasWritten:
-      case kHasReply: return End(call);
+      case kHasWritten: return End(call);
+      case kHasReply: return Answer(call, now);
     }
   }
 }
@@ -156,14 +156,24 @@ void Coordinator::AwaitBlock(CoordinatedCall& call) {
   if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
 }
 
+void Coordinator::Answer(CoordinatedCall& call, cluster::Time now) {
+  if (call.reads.writers.empty()) return End(call);
+  dirty_.Delay(std::move(call.result), call.reads.writers, now);
+  Remove(call);
+}
+
 void Coordinator::End(CoordinatedCall& call) {
-  terms_.LeaveTerm(call);
   if (IsSecondAttempt(call)) EndSecondAttempt(call, store_);
   if (call.stage == CallStage::kHasReply) {
     results_.push_back(std::move(call.result));
   } else {
     last_run_ = {call.id, call.has_changed_keys ? Begun::kHasWritten : Begun::kHasProbed};
   }
+  Remove(call);
+}
+
+void Coordinator::Remove(CoordinatedCall& call) {
+  terms_.LeaveTerm(call);
   queue_.NoteHasRun(call);
   calls_.Remove(call);
 }

@@ -64,9 +64,16 @@ class Coordinator {
               const cluster::SeenOfKeys* seen, cluster::Time now);
   // Answers a read from this replica alone, if leases cover all of its keys.
   // Returns false if the caller has to use Begin instead. `options.session` must be set.
+  // The reply of a dirty read has to go through dirty_reads().
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
-                   resp::ReplyWriter& reply) {
-    return reads_.ReadLocally(command, args, options, now, reply);
+                   resp::ReplyWriter& reply, LocalRead& read) {
+    return reads_.ReadLocally(command, args, options, now, reply, read);
+  }
+  // The same for a client of another node. It adds to `result` and `writers`.
+  bool ReadForPeer(const Command& command, Args args, const CallOptions& options,
+                   const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
+                   Writers& writers) {
+    return reads_.ReadForPeer(command, args, options, seen, now, result, writers);
   }
   // Call before the session is destroyed. Its calls go on, but no longer refer to the session.
   void Forget(const cluster::SessionContext& session);
@@ -127,9 +134,11 @@ class Coordinator {
   bool TakeAdmitted(cluster::Time now);
 
   Holds& holds() { return holds_; }
+  DirtyReads& dirty_reads() { return dirty_; }
+  const DirtyReads& dirty_reads() const { return dirty_; }
   const CallCounts& counts() const { return counts_; }
   const CallTable& calls() const { return calls_; }
-  size_t calls_under_way() const { return calls_.all().size() + pending_.size(); }
+  size_t calls_under_way() const { return calls_.all().size() + pending_.size() + dirty_.size(); }
   // Whether a call is under way that `gateway` has forwarded, and that arrived by `arrived_by_us`.
   bool HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) const;
 
@@ -140,7 +149,9 @@ class Coordinator {
   void Advance(CoordinatedCall& call, CallStage next, cluster::Time now);
   CallStage Start(CoordinatedCall& call, cluster::Time now);
   void AwaitBlock(CoordinatedCall& call);
+  void Answer(CoordinatedCall& call, cluster::Time now);
   void End(CoordinatedCall& call);
+  void Remove(CoordinatedCall& call);
 
   cluster::Node& node_;
   cluster::Replica& store_;
@@ -154,7 +165,8 @@ class Coordinator {
   std::pair<CallId, Begun> last_run_{};  // the last call that has run and waits for its writes
 
   // Each of the following members refers only to members that are declared before it.
-  Freshness freshness_{node_, store_};
+  DirtyReads dirty_{node_, store_.vnodes(), results_};
+  Freshness freshness_{node_, store_, dirty_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};
   Holds holds_{store_.block_records(), config_};
@@ -163,7 +175,7 @@ class Coordinator {
                    store_,
                    executor_,
                    config_,
-                   {calls_, freshness_, queue_, quiet_, holds_, terms_, counts_}};
+                   {calls_, freshness_, dirty_, queue_, quiet_, holds_, terms_, counts_}};
   WritePhase writes_{node_,
                      store_,
                      executor_,

@@ -1,6 +1,8 @@
 #include "server/calls/fan_out.h"
 
+#include <algorithm>
 #include <array>
+#include <boost/container/small_vector.hpp>
 #include <string>
 #include <utility>
 
@@ -23,18 +25,31 @@ void FanOut::Forget(const cluster::SessionContext& session) {
 
 void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now) {
-  const auto parts = SplitByKey(command, args);
-  const uint64_t id = next_id_++;
-  gatherers_.emplace(
-      id, Gatherer{place,
-                   options.protocol,
-                   &command,
-                   {.replies = std::vector<Reply>(parts.size()), .missing = parts.size()}});
+  struct Part {
+    cluster::NodeId node;
+    boost::container::small_vector<std::string_view, 8> args;
+  };
+  // A node of release 0.3 cannot be told what the connection has seen of several keys.
+  const bool joins_keys = command.HasFlag(kReadOnly) && command.gather != Gather::kReplies &&
+                          !node_.peers().status().has_release_03();
   const Ordering ordering = OrderingOf(command, args);
+  const auto step = static_cast<size_t>(command.keys.step);
+  const uint64_t id = next_id_++;
+  Gatherer& whole = gatherers_[id] = {place, options.protocol, &command, {}};
+  whole.part_of_key.reserve(args.size() / step);
+  boost::container::small_vector<Part, 8> parts;
+  for (Args rest = args.subspan(1); rest.size() >= step; rest = rest.subspan(step)) {
+    const cluster::NodeId node =
+        router_.CoordinatorOf(command, ordering, {options.database, rest[0]}, options.levels);
+    auto part = joins_keys ? std::ranges::find(parts, node, &Part::node) : parts.end();
+    if (part == parts.end()) part = parts.insert(part, {node, {args[0]}});
+    for (const std::string_view word : rest.first(step)) part->args.push_back(word);
+    whole.part_of_key.push_back(static_cast<size_t>(part - parts.begin()));
+  }
+  whole.parts = {.replies = std::vector<Reply>(parts.size()), .missing = parts.size()};
   for (size_t i = 0; i < parts.size(); ++i) {
-    const cluster::KeyRef ref{options.database, parts[i][1]};
-    router_.BeginAt(router_.CoordinatorOf(command, ordering, ref, options.levels),
-                    ForGatherer{id, i}, command, parts[i], options, now);
+    router_.BeginAt(parts[i].node, ForGatherer{id, i}, command,
+                    {parts[i].args.data(), parts[i].args.size()}, options, now);
   }
 }
 
@@ -42,7 +57,8 @@ void FanOut::On(const ForGatherer& part, Reply reply) {
   const auto found = gatherers_.find(part.gatherer);
   if (found == gatherers_.end() || !found->second.parts.Take(part.part, std::move(reply))) return;
   const Gatherer& whole = found->second;
-  Reply gathered = GatherReplies(*whole.command, whole.parts.replies, whole.protocol);
+  Reply gathered =
+      GatherReplies(*whole.command, whole.parts.replies, whole.protocol, whole.part_of_key);
   gathered.uncommitted = whole.parts.uncommitted;
   results_.push_back({whole.place, std::move(gathered)});
   gatherers_.erase(found);

@@ -26,8 +26,8 @@ class FanOut {
   FanOut(cluster::Node& node, const Executor& executor, Router& router, CallResults& results)
       : node_(node), executor_(executor), router_(router), results_(results) {}
 
-  // Splits the command into one command for each key, and begins each at the coordinator of its
-  // key. The combined reply goes to `place`.
+  // Splits the command, and begins each part at the coordinator of its keys. A read has one part
+  // for each node, and a write one for each key. The combined reply goes to `place`.
   void Scatter(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
                cluster::Time now);
   // Begins a command on the whole keyspace. `random` decides where RANDOMKEY looks for a key.
@@ -55,6 +55,7 @@ class FanOut {
     resp::Protocol protocol;
     const Command* command;
     Parts parts;
+    std::vector<size_t> part_of_key{};
   };
   struct Walk {
     Origin origin;

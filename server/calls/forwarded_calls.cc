@@ -20,14 +20,6 @@ int64_t UntilOf(const cluster::Forward& message, cluster::Time now) {
 }  // namespace
 
 void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now) {
-  RememberedReplies& remembered = remembered_[from];
-  if (!remembered.Begin(message.sequence)) {
-    if (const auto* const answer = remembered.Find(message.sequence)) {
-      node_.peers().Send(
-          from, MessageOf(message.sequence, answer->reply, answer->writes, /*seen=*/nullptr));
-    }
-    return;
-  }
   const Args args(message.arguments.data(), message.arguments.size());
   const Command* const command = FindForwarded(args);
   const Origin origin = ForPeer{from, message.sequence, now.monotonic_us,
@@ -42,7 +34,40 @@ void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, c
   options.follows = message.follows;
   options.stamp = message.stamp;
   if (message.within_us != 0) options.until_us = UntilOf(message, now);
-  router_.BeginAt(cluster_.self, origin, *command, args, options, now, &message.session);
+  if (!AnswerAtOnce(origin, *command, message, options, now) && IsNew(from, message.sequence))
+    router_.BeginAt(cluster_.self, origin, *command, args, options, now, &message.session);
+}
+
+// A local read needs no call. Nor is its reply remembered, since it may as well run twice.
+bool ForwardedCalls::AnswerAtOnce(const Origin& origin, const Command& command,
+                                  const cluster::Forward& message, const CallOptions& options,
+                                  cluster::Time now) {
+  constexpr size_t kMostKeptBytes = 64UL << 10;
+  if (!command.HasFlag(kReadOnly) || command.HasTrait(kLongReply) || cluster_.cluster_id == 0)
+    return false;
+  read_.origin = origin;
+  if (read_.seen != nullptr) {
+    read_.seen->of_only_key = {};
+    read_.seen->named.clear();
+  }
+  Writers writers;
+  if (!coordinator_.ReadForPeer(command, message.arguments, options, message.session, now, read_,
+                                writers))
+    return false;
+  writers.empty() ? Send(read_)
+                  : coordinator_.dirty_reads().Delay(std::exchange(read_, {}), writers, now);
+  read_.reply.bytes.clear();
+  if (read_.reply.bytes.capacity() > kMostKeptBytes) read_.reply.bytes.shrink_to_fit();
+  return true;
+}
+
+// If the command has run before, this function sends its reply again.
+bool ForwardedCalls::IsNew(cluster::NodeId from, uint64_t sequence) {
+  RememberedReplies& remembered = remembered_[from];
+  if (remembered.Begin(sequence)) return true;
+  if (const auto* const answer = remembered.Find(sequence))
+    node_.peers().Send(from, MessageOf(sequence, answer->reply, answer->writes, /*seen=*/nullptr));
+  return false;
 }
 
 void ForwardedCalls::OnPing(cluster::NodeId gateway, cluster::Time now) {
@@ -61,13 +86,19 @@ void ForwardedCalls::Answer(CallResult& result) {
     const auto ranges = writes.Ranges();
     result.writes.assign(ranges.begin(), ranges.end());
   }
+  Send(result);
+  remembered_[peer.gateway].Finish(peer.sequence, std::move(reply), std::move(result.writes));
+}
+
+void ForwardedCalls::Send(CallResult& result) {
+  const auto& peer = std::get<ForPeer>(result.origin);
+  const Reply& reply = result.reply;
   if (result.seen != nullptr && node_.peers().status().IsOfRelease03(peer.gateway))
     result.seen->named.clear();
   const cluster::ForwardReply& message =
       MessageOf(peer.sequence, reply, result.writes, result.seen.get());
   reply.uncommitted ? node_.peers().Send(peer.gateway, message)
                     : node_.peers().SendAnyway(peer.gateway, message);
-  remembered_[peer.gateway].Finish(peer.sequence, std::move(reply), std::move(result.writes));
 }
 
 const cluster::ForwardReply& ForwardedCalls::MessageOf(uint64_t sequence, const Reply& reply,

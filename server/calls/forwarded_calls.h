@@ -1,5 +1,5 @@
-// Runs the commands that other nodes have forwarded to this node. Each command runs at most once,
-// and its reply goes back to its gateway. The Forwarder is the counterpart at the gateway.
+// Runs the commands that other nodes have forwarded to this node. Each write runs at most once,
+// and each reply goes back to its gateway. The Forwarder is the counterpart at the gateway.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,7 @@ namespace cartwheel::server {
 class ForwardedCalls {
  public:
   // All references must outlive this object.
-  ForwardedCalls(NodeDriver& driver, Router& router, const Coordinator& coordinator,
-                 CallResults& results)
+  ForwardedCalls(NodeDriver& driver, Router& router, Coordinator& coordinator, CallResults& results)
       : cluster_(driver.options()),
         node_(driver.node()),
         router_(router),
@@ -38,6 +37,10 @@ class ForwardedCalls {
   void Committed(bool committed) { long_sender_.Committed(committed); }
 
  private:
+  bool AnswerAtOnce(const Origin& origin, const Command& command, const cluster::Forward& message,
+                    const CallOptions& options, cluster::Time now);
+  bool IsNew(cluster::NodeId from, uint64_t sequence);
+  void Send(CallResult& result);
   const cluster::ForwardReply& MessageOf(uint64_t sequence, const Reply& reply,
                                          const WriteRanges& writes,
                                          const cluster::SeenOfKeys* seen);
@@ -45,10 +48,11 @@ class ForwardedCalls {
   const ClusterOptions& cluster_;
   cluster::Node& node_;
   Router& router_;
-  const Coordinator& coordinator_;
+  Coordinator& coordinator_;
   CallResults& results_;
   LongReplySender long_sender_;
   std::map<cluster::NodeId, RememberedReplies> remembered_;
+  CallResult read_;                // scratch, reused
   cluster::ForwardReply message_;  // scratch, reused
 };
 

@@ -12,12 +12,12 @@ bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
                                const CallOptions& options, cluster::Time now) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   return node_.leases().Allows(partition, options.levels, now.monotonic_us) &&
-         !options.session->IsAsking(partition) &&
          (!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys)) &&
          (store_.block_records().IntentOn(ref) != cluster::IntentState::kPending ||
           IsPlanted(Mutation::kReadsPastIntent)) &&
          (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
-         HasReceived(options.session->Find(ref), partition);
+         (options.session == nullptr || (!options.session->IsAsking(partition) &&
+                                         HasReceived(options.session->Find(ref), partition)));
 }
 
 bool Freshness::HasAllSeen(const CoordinatedCall& call) {
@@ -28,17 +28,22 @@ bool Freshness::HasAllSeen(const CoordinatedCall& call) {
 
 // The session need not remember a write that every owner has.
 void Freshness::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
-                              cluster::SessionContext& session) {
-  if (!node_.leases().IsEverywhere(cluster::PartitionOfKey(ref.key), read.context))
-    session.Learn(ref, cluster::SeenOf(read));
+                              const CallOptions& options, Writers& writers) {
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  const bool is_everywhere = node_.leases().IsEverywhere(partition, read.context);
+  if (is_everywhere && !read.paging) return;
+  if (!is_everywhere && options.session != nullptr)
+    options.session->Learn(ref, cluster::SeenOf(read));
+  dirty_.NoteLocal(ref, partition, options.levels, writers);
 }
 
 // The gateway of a forwarded call may be no owner, and may have to ask stand-ins next time. So its
 // session remembers every write.
 void Freshness::NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
                               const cluster::Container& read) {
-  if (call.options.session != nullptr) return NoteLocalRead(ref, read, *call.options.session);
-  NoteSeen(ref, cluster::SeenOf(read), nullptr, call.has_one_key(), call.result);
+  NoteLocalRead(ref, read, call.options, call.reads.writers);
+  if (call.options.session == nullptr)
+    NoteSeen(ref, cluster::SeenOf(read), nullptr, call.has_one_key(), call.result);
 }
 
 bool Freshness::CountsLocally(const CoordinatedCall& call) {
@@ -93,8 +98,6 @@ bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef&
   return bytes && (*bytes > 0 || call.rounds > 0 || KnowsMissingKeys(partition));
 }
 
-// Whether this replica has received all writes that a client has seen of a key. `seen` is nullptr
-// if the client has seen none.
 bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partition) {
   if (seen == nullptr) return true;
   const cluster::Dot in_pages = seen->in_pages.value_or(cluster::Dot{});

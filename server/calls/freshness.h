@@ -12,18 +12,23 @@ namespace cartwheel::server {
 
 class Freshness {
  public:
-  // Both references must outlive this object.
-  Freshness(cluster::Node& node, cluster::Replica& store) : node_(node), store_(store) {}
+  // All references must outlive this object.
+  Freshness(cluster::Node& node, cluster::Replica& store, DirtyReads& dirty)
+      : node_(node), store_(store), dirty_(dirty) {}
 
-  // Whether a read of the key may be answered from this replica alone. `options.session` must be
-  // set.
+  // Whether a read of the key may be answered from this replica alone. If `options` have no
+  // session, the caller has to check HasReceived too.
   bool MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs, const CallOptions& options,
                       cluster::Time now);
   // Whether this replica has all that the call's client has seen of the call's keys.
   bool HasAllSeen(const CoordinatedCall& call);
-  // Lets the client's session remember the record that a local read has shown.
+  // Whether this replica has received all writes that a client has seen of a key. `seen` is nullptr
+  // if the client has seen none.
+  bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
+  // Lets the client's session remember the record that a local read has shown, and notes whether
+  // the read is dirty.
   void NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
-                     cluster::SessionContext& session);
+                     const CallOptions& options, Writers& writers);
   void NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
                      const cluster::Container& read);
   // Whether the call is an increment that may run without a read. The increments of different nodes
@@ -39,11 +44,11 @@ class Freshness {
 
  private:
   bool IsCurrent(const CoordinatedCall& call, cluster::Partition partition);
-  bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
   bool KnowsMissingKeys(cluster::Partition partition);
 
   cluster::Node& node_;
   cluster::Replica& store_;
+  DirtyReads& dirty_;
 };
 
 }  // namespace cartwheel::server

@@ -32,8 +32,8 @@ std::vector<std::string_view> WithOnlyKey(const Command& command, Args args, siz
   return one;
 }
 
-Reply GatherReplies(const Command& command, std::span<const Reply> replies,
-                    resp::Protocol protocol) {
+Reply GatherReplies(const Command& command, std::span<const Reply> replies, resp::Protocol protocol,
+                    std::span<const size_t> part_of_key) {
   const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);
   if (failed != replies.end()) {
     if (!command.HasFlag(kWrite) ||
@@ -48,12 +48,23 @@ Reply GatherReplies(const Command& command, std::span<const Reply> replies,
     for (const Reply& reply : replies) sum += reply.summary.integer;
     return IntegerReply(sum);
   }
-  const bool are_arrays = command.gather == Gather::kElements;
+  std::vector<resp::ReplyValues> values;
+  values.reserve(replies.size());
+  size_t bytes = 0;
+  for (const Reply& reply : replies) {
+    values.emplace_back(reply.bytes);
+    bytes += reply.bytes.size();
+  }
   Reply whole;
+  whole.bytes.reserve(bytes);
   resp::ReplyWriter writer(whole.bytes, protocol);
-  writer.Array(replies.size());
-  for (const Reply& reply : replies)
-    writer.Raw(are_arrays ? resp::ReplyValues(reply.bytes).TakeEncoded() : reply.bytes);
+  const size_t keys = std::max(replies.size(), part_of_key.size());
+  writer.Array(keys);
+  for (size_t key = 0; key < keys; ++key) {
+    const size_t part = part_of_key.empty() ? key : part_of_key[key];
+    writer.Raw(command.gather == Gather::kElements ? values[part].TakeEncoded()
+                                                   : replies[part].bytes);
+  }
   return whole;
 }
 

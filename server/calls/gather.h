@@ -21,8 +21,8 @@ std::vector<std::string_view> WithOnlyKey(const Command& command, Args args, siz
 
 // Returns the reply to the whole command. If a part has failed, the reply is the error of the first
 // failed part, since a partial answer must never look complete. But if some keys may have been
-// written, the error is UNCERTAIN.
-Reply GatherReplies(const Command& command, std::span<const Reply> replies,
-                    resp::Protocol protocol);
+// written, the error is UNCERTAIN. Without `part_of_key`, each key has a reply of its own.
+Reply GatherReplies(const Command& command, std::span<const Reply> replies, resp::Protocol protocol,
+                    std::span<const size_t> part_of_key = {});
 
 }  // namespace cartwheel::server

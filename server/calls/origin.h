@@ -24,7 +24,7 @@ struct ForPeer {
   int64_t arrived_us;
   bool takes_long_reply = false;
 };
-// ForGatherer is the origin of the call for one key of a command on many keys. ForWalk is the
+// ForGatherer is the origin of the call for a part of a command on many keys. ForWalk is the
 // origin of the call for one key of a walk over the keyspace. See fan_out.h for both.
 struct ForGatherer {
   uint64_t gatherer;

@@ -1,6 +1,7 @@
 #include "server/calls/read_phase.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -37,19 +38,50 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
 
 // ---- reads under the lease
 
-bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions& options,
-                            cluster::Time now, resp::ReplyWriter& reply) {
+// Fills local_request_. Returns false unless this replica can answer it at once.
+inline bool ReadPhase::ParseLocalRead(const Command& command, Args args, const CallOptions& options,
+                                      cluster::Time now) {
   if (command.parse == nullptr || ReadsByPattern(command, args) || parts_.queue.keeps_any_order() ||
       MayBlock(command, args) || !executor_.Parse(command, args, options.database, local_request_))
     return false;
-  const auto& keys = local_request_.keys;
-  for (const cluster::KeyRef& ref : keys) {
-    if (!parts_.freshness.MayReadLocally(ref, command.needs, options, now)) return false;
-  }
-  const auto learn = [this, &options](const cluster::KeyRef& ref, const cluster::Container& read) {
-    parts_.freshness.NoteLocalRead(ref, read, *options.session);
+  return std::ranges::all_of(local_request_.keys, [&](const cluster::KeyRef& ref) {
+    return parts_.freshness.MayReadLocally(ref, command.needs, options, now);
+  });
+}
+
+bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions& options,
+                            cluster::Time now, resp::ReplyWriter& reply, LocalRead& read) {
+  if (!ParseLocalRead(command, args, options, now)) return false;
+  read.writers.clear();
+  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
+    parts_.freshness.NoteLocalRead(ref, record, options, read.writers);
   };
-  if (!RunOnReplica(local_request_, learn, now, reply)) return false;
+  const auto summary = RunOnReplica(local_request_, learn, now, reply);
+  if (!summary) return false;
+  read.summary = *summary;
+  parts_.counts.lone_reads += local_request_.keys.size();
+  return true;
+}
+
+bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions& options,
+                            const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
+                            Writers& writers) {
+  if (!ParseLocalRead(command, args, options, now)) return false;
+  const auto& keys = local_request_.keys;
+  const auto has_seen = [&](const cluster::KeyRef& ref) {
+    return parts_.freshness.HasReceived(seen.named.empty() ? &seen.of_only_key : seen.Find(ref),
+                                        cluster::PartitionOfKey(ref.key));
+  };
+  if (!seen.empty() && !std::ranges::all_of(keys, has_seen)) return false;
+  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
+    parts_.freshness.NoteLocalRead(ref, record, options, writers);
+    NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
+  };
+  resp::ReplyWriter reply(result.reply.bytes, options.protocol);
+  const auto summary = RunOnReplica(local_request_, learn, now, reply);
+  if (!summary) return false;
+  result.reply.summary = *summary;
+  result.reply.uncommitted = executor_.uncommitted() || node_.has_staged();
   parts_.counts.lone_reads += keys.size();
   return true;
 }
@@ -61,7 +93,7 @@ template <typename Learn>
 std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, const Learn& learn,
                                                     cluster::Time now, resp::ReplyWriter& reply) {
   const bool has_one_key = request.keys.size() == 1;
-  const RunOptions::OnLoad on_load = learn;
+  const RunOptions::OnLoad on_load = std::cref(learn);
   const size_t reply_began = reply.size();
   const Outcome outcome = executor_.Run(
       request, {}, {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load},
@@ -93,7 +125,7 @@ std::optional<CallStage> ReadPhase::AnswerAlone(CoordinatedCall& call, cluster::
   return call.Finish(executor_.uncommitted() || node_.has_staged());
 }
 
-bool ReadPhase::ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now) {
+bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
   const auto may_read = [&](const cluster::KeyRef& ref) {
     return parts_.freshness.MayReadLocally(ref, call.command->needs, call.options, now) &&
            store_.SoundBytes(ref);
@@ -104,7 +136,7 @@ bool ReadPhase::ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now
     return false;
   for (const cluster::KeyRef& ref : call.request.keys) {
     if (store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
-      parts_.freshness.NoteLocalRead(ref, loaded_.container(), *call.options.session);
+      parts_.freshness.NoteLocalRead(call, ref, loaded_.container());
   }
   parts_.counts.lone_reads += call.request.keys.size();
   return true;
@@ -278,6 +310,8 @@ CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
     if (store_.pages().has_any() && store_.Owns(ref) && store_.IsComplete(call.PartitionOf(i)) &&
         IsAheadOfQuorum(store_.pages().Find(ref), merged))
       return CallStage::kRead;
+    if (call.command->HasFlag(kReadOnly))
+      parts_.dirty.NoteMerged(ref, merged, call.options.levels, call.reads.writers);
     const cluster::Seen seen = cluster::SeenOf(merged);
     NoteSeen(ref, seen, call.options.session, call.has_one_key(), call.result);
     if (call.result.seen != nullptr && call.has_one_key()) {

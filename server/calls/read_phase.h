@@ -22,11 +22,18 @@
 
 namespace cartwheel::server {
 
+// What a local read has found besides its reply. The caller reuses the object.
+struct LocalRead {
+  ReplySummary summary;
+  Writers writers;
+};
+
 class ReadPhase {
  public:
   struct Parts {
     const CallTable& calls;
     Freshness& freshness;
+    DirtyReads& dirty;
     KeyQueue& queue;
     QuietQueue& quiet;
     Holds& holds;
@@ -41,10 +48,13 @@ class ReadPhase {
 
   // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
-                   resp::ReplyWriter& reply);
+                   resp::ReplyWriter& reply, LocalRead& read);
+  bool ReadForPeer(const Command& command, Args args, const CallOptions& options,
+                   const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
+                   Writers& writers);
   // Whether the call is a read-only script of this node's client that can run at once, because the
   // lease covers all of its keys. If so, they count as read.
-  bool ReadsBlockLocally(const CoordinatedCall& call, cluster::Time now);
+  bool ReadsBlockLocally(CoordinatedCall& call, cluster::Time now);
   // Notes in the client's session that a read of the call's partitions is under way. The client's
   // later writes to these partitions then wait for the read, also those that other nodes
   // coordinate.
@@ -69,6 +79,8 @@ class ReadPhase {
     size_t key;
   };
 
+  bool ParseLocalRead(const Command& command, Args args, const CallOptions& options,
+                      cluster::Time now);
   template <typename Learn>
   std::optional<ReplySummary> RunOnReplica(OperationRequest& request, const Learn& learn,
                                            cluster::Time now, resp::ReplyWriter& reply);

@@ -77,12 +77,12 @@ class RememberedReplies {
 
   std::optional<size_t> IndexOf(uint64_t sequence) const {
     if (replies_.empty() || sequence > replies_.back().sequence) return std::nullopt;
-    // If the gateway forwards only to this node, the sequence numbers have no gaps, and the entry's
-    // position can be computed. If that guess is wrong, a binary search follows.
+    // The command is mostly one of the latest. It has at most `behind` entries behind it, and
+    // exactly so many if the gateway forwards only to this node.
     const uint64_t behind = replies_.back().sequence - sequence;
     auto entry = replies_.end() - 1 - static_cast<ptrdiff_t>(std::min(behind, replies_.size() - 1));
     if (entry->sequence != sequence)
-      entry = std::ranges::lower_bound(replies_, sequence, {}, &Entry::sequence);
+      entry = std::ranges::lower_bound(entry, replies_.end(), sequence, {}, &Entry::sequence);
     if (entry->sequence != sequence) return std::nullopt;
     return entry - replies_.begin();
   }

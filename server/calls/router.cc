@@ -35,8 +35,8 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
     route = {Route::Kind::kMaySpan, route.node};
   const bool has_one_key = keys.size() <= 1 && !IsBlock(command) && !has_unnamed;
   if (has_one_key || routing.IsOneTeam() || !routing.MaySpan()) return route;
-  const bool has_teams =
-      HasSeveralTeams(args, keys) || ReadsByPattern(command, args) || has_unnamed;
+  const bool has_teams = HasSeveralTeams(args, keys) || ReadsByPattern(command, args) ||
+                         has_unnamed || command.HasTrait(kCarriesSwap);
   const bool is_atomic =
       IsBlock(command) || route.kind == Route::Kind::kDecision ||
       (command.HasFlag(kWrite) && keys.size() <= kMostKeysOfBlock && routing.IsAllWellAtHome());
@@ -114,13 +114,6 @@ cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
 }
 
 // ---- beginning a call
-
-bool Router::ReadLocally(const Command& command, Args args, const CallOptions& options,
-                         cluster::Time now, resp::ReplyWriter reply) {
-  if (!coordinator_.ReadLocally(command, args, options, now, reply)) return false;
-  ++hops_.coordinated_here;
-  return true;
-}
 
 bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                      Args args, const CallOptions& options, cluster::Time now,

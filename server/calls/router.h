@@ -84,7 +84,11 @@ class Router {
   std::vector<uint64_t> TakeSpanning() { return std::exchange(spanning_, {}); }
   // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
-                   resp::ReplyWriter reply);
+                   resp::ReplyWriter reply, LocalRead& read) {
+    const bool has_read = coordinator_.ReadLocally(command, args, options, now, reply, read);
+    hops_.coordinated_here += has_read ? 1 : 0;
+    return has_read;
+  }
   void Forget(const cluster::SessionContext& session);
 
   void On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now);

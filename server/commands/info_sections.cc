@@ -378,6 +378,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   const CallCounts& counts = calls.coordinator().counts();
   text.Add("lone_reads", counts.lone_reads);
   text.Add("asked_reads", counts.asked_reads);
+  text.Add("dirty_reads", calls.coordinator().dirty_reads().total());
   text.Add("updates_without_read", counts.updates_without_read);
   text.Add("passed_over", node.leases().passed_over());
   text.Add("one_coordinator", node.routing().IsOneTeam() ? 1 : 0);

@@ -179,6 +179,7 @@ void UvStream::ReadNow() {
     const ssize_t length = recv(file(), bytes.data(), bytes.size(), MSG_DONTWAIT);
     if (length <= 0) return;
     Take({bytes.data(), static_cast<size_t>(length)});
+    if (length < std::ssize(bytes)) return;
   }
 }
 

@@ -224,6 +224,8 @@ std::vector<Message> SampleMessages() {
       LongScript{.runs = true, .is_killable = true, .command = {"fcall", "f", "0"}},
       KillScript{.is_function = true},
       ReportTalk{"\x02\x07\x01"},
+      AwaitWrites{300},
+      WritesEnded{300},
       AskBatch{.id = 7, .epoch = 300, .least_term = kMaxTerm},
       TellBatch{.id = 7, .until = kEndPlace, .term = 5, .keys = {{1, "key", "state", false}}},
       ProposeRules{{{.rule = {"bull:*", "bull", 0}, .percent_of_blocks = 90, .bytes = 3000}}},

@@ -85,8 +85,6 @@ OrderLedger::Command OrderLedger::Block(bool writes) {
           }};
 }
 
-// A read of a majority has its place in the one order. A local read promises only L1: it may show a
-// write that is under way, which a later read at another owner still lacks.
 OrderLedger::Command OrderLedger::ReadChain() {
   const std::string key = prefix_ + kChains.at(random_.Below(kChains.size()));
   const size_t number = blocks_.size();
@@ -97,7 +95,7 @@ OrderLedger::Command OrderLedger::ReadChain() {
     words.insert(words.begin(), {"DYN.QUORUM", "PR", std::to_string(cluster::MajorityOf(copies_))});
   return {words, [this, number](const resp::Reply& reply) {
             ChainBlock& block = blocks_[number];
-            block.answered = reads_majority_ ? ++clock_ : INT64_MAX;
+            block.answered = ++clock_;
             block.outcome = OutcomeOf(reply);
             if (block.outcome != Outcome::kAcknowledged) return;
             const auto [writer, place] = LinkOf(reply.text);

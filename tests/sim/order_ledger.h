@@ -55,7 +55,7 @@ class OrderLedger {
   const std::string prefix_;
   const bool spans_;
   const size_t copies_;
-  const bool reads_majority_ = spans_ && random_.Percent(50);
+  const bool reads_majority_ = spans_ && random_.Percent(20);
   int64_t clock_ = 0;  // counts calls and replies
   std::vector<ChainBlock> blocks_;
   std::map<std::string, Outcome> jobs_;  // of their pushes

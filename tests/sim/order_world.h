@@ -18,7 +18,7 @@ WorldResult RunOrderWorld(const WorldOptions& options);
 // The same with keys of several teams, so that most blocks are spanning blocks. D1 and D2 are then
 // X2.
 //
-// X1  While all is well, blocks and reads of a majority have one order, and none fails.
+// X1  While all is well, blocks and reads have one order, and none fails.
 // X3  Once all nodes and links are up, no hold, intent or outcome stays.
 WorldResult RunSpanningWorld(const WorldOptions& options);
 // The same while tag rules come and go. Most faults begin while keys are paused.

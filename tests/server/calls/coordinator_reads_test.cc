@@ -35,11 +35,11 @@ class LoneRead : public testing::Test {
   const size_t other_ = nodes_.NodesFor("k")[3];
 };
 
-TEST_F(LoneRead, NeedsNoMessageAndShowsWhatWasAcknowledged) {
+TEST_F(LoneRead, ShowsWhatWasAcknowledgedAndThenNeedsNoMessage) {
   for (const size_t node : {first_, second_, other_}) {
     nodes_.Run(node, "SET k " + std::to_string(node));
-    EXPECT_TRUE(ReadsAlone());
     EXPECT_EQ(nodes_.Ask(third_, "client", "GET k").text, std::to_string(node));
+    EXPECT_TRUE(ReadsAlone());
   }
   EXPECT_TRUE(ReadsAlone("MGET k {k}2"));
   EXPECT_TRUE(ReadsAlone("HGETALL {k}3"));
@@ -47,6 +47,7 @@ TEST_F(LoneRead, NeedsNoMessageAndShowsWhatWasAcknowledged) {
 
 TEST_F(LoneRead, OfSeveralKeysRemembersEachThatAnOwnerMayLack) {
   nodes_.Run(first_, "SET {k}new 1");
+  nodes_.Run(third_, "GET {k}new");
   EXPECT_EQ(nodes_.at(third_).Exchange("reader", "MGET {k}new {k}none k\r\n"),
             "*3\r\n$1\r\n1\r\n$-1\r\n$3\r\nold\r\n");
   cluster::SessionContext& seen = nodes_.at(third_).session("reader").seen;
@@ -70,8 +71,28 @@ TEST(ReadOfSeveralKeys, HasOneLeaseForAllKeysOfATeam) {
   EXPECT_EQ(nodes.at(1).Exchange("reader", "MGET often seldom\r\n"),
             "*2\r\n$3\r\nold\r\n$3\r\nold\r\n");
   nodes.Settle();
+  nodes.Run(1, "GET often");
   EXPECT_EQ(nodes.at(1).Exchange("reader", "MGET often seldom\r\n"),
             "*2\r\n$3\r\nnew\r\n$3\r\nnew\r\n");
+}
+
+TEST(ReadOfSeveralKeys, AsksEachNodeOnce) {
+  ClusterTester nodes(7);
+  std::string keys;
+  for (int i = 0; i < 60; ++i) {
+    keys += " k" + std::to_string(i);
+    if (i % 3 != 0) nodes.Run(0, "SET k" + std::to_string(i) + " " + std::to_string(i));
+  }
+  const Router::Hops& hops = nodes.at(1).server().parts().cluster_calls->hops();
+  for (const uint64_t round : {1, 2}) {  // without leases, and with them
+    const resp::Reply values = nodes.Ask(1, "client", "MGET" + keys);
+    ASSERT_EQ(values.elements.size(), 60U);
+    for (int i = 0; i < 60; ++i)
+      EXPECT_EQ(values.elements[i].text, i % 3 == 0 ? "" : std::to_string(i));
+    EXPECT_EQ(nodes.Run(1, "EXISTS k1" + keys), "(integer) 41");
+    EXPECT_LE(hops.passed_on, round * 2 * 4) << "any four of six peers have all keys";
+    nodes.Advance(100'000);
+  }
 }
 
 TEST_F(LoneRead, AnIdleOwnerGivesItsLeaseUp) {

@@ -242,6 +242,7 @@ TEST_F(LocalListing, NeedsNoOtherNodeUnderALease) {
 TEST_F(LocalListing, IsLikeReadsOfSeveralKeys) {
   cluster_.Run(nodes_[0], "SADD s x y");
   cluster_.Run(nodes_[0], "SADD t y z");
+  cluster_.Advance(100'000);  // until the keys are clean
   EXPECT_EQ(AtOnce("SINTER s t"), "*1\r\n$1\r\ny\r\n");
   EXPECT_EQ(AtOnce("OBJECT ENCODING a"), "$3\r\nint\r\n");
   EXPECT_EQ(AtOnce("SINTER s a").substr(0, 10), "-WRONGTYPE");

@@ -72,11 +72,16 @@ TEST(Exporter, AKeyOfAnotherNodeComesInPartsHoweverLongThatNodeTakes) {
     cluster.at(nodes[0]).Receive("writer", "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$" +
                                                std::to_string(bytes) + "\r\n" + value + "\r\n");
     cluster.Settle();
-    cluster.Stall(nodes[0]);
+    const auto asked =
+        static_cast<size_t>(
+            cluster.at(nodes[3]).server().parts().member.node().routing().NearestOwnerOf(
+                {0, "k"})) -
+        1;
+    cluster.Stall(asked);
     cluster.at(nodes[3]).Receive("backup", "DYN.DUMP k\r\n");
     cluster.Advance(2 * kSecondUs);
     EXPECT_EQ(cluster.at(nodes[3]).Take("backup").size(), 0U);
-    cluster.Resume(nodes[0]);
+    cluster.Resume(asked);
     cluster.Advance(kSecondUs);
     const std::string reply = cluster.at(nodes[3]).Take("backup");
     EXPECT_TRUE(reply.contains(value));

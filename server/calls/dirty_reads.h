@@ -1,0 +1,82 @@
+// Delays the reply of a *dirty* read: one that may show a write which is still under way. Another
+// owner may lack that write, so a later read there could show the older value.
+//
+// The read has run, and only its reply waits: until the key's coordinator, its *writer*, says that
+// all writes which it had begun have ended. One question a turn serves all reads, and the answer
+// makes all that this node had received from the writer clean. A write costs nothing for this.
+// CRAQ is the model (Terrace and Freedman, "Object Storage on CRAQ", 2009).
+#pragma once
+
+#include <boost/container/flat_map.hpp>
+#include <cstdint>
+#include <vector>
+
+#include "cluster/coordinator/node.h"
+#include "server/calls/origin.h"
+
+namespace cartwheel::server {
+
+// The writers that the reply of a read waits for. It is empty if the read is clean.
+using Writers = std::vector<cluster::NodeId>;
+
+class DirtyReads {
+ public:
+  // Reads must go on beside a slow writer. A write gives a slow owner up after half of this time.
+  static constexpr int64_t kPatienceUs = 40'000;
+
+  // All references must outlive this object.
+  DirtyReads(cluster::Node& node, cluster::Vnodes& vnodes, CallResults& results)
+      : node_(node), vnodes_(vnodes), results_(results) {}
+
+  // Both add the key's writer to `writers` if the read is dirty. NoteLocal is for a record of this
+  // replica that is not known to be at all owners. NoteMerged is for the answers of a quorum.
+  void NoteLocal(const cluster::KeyRef& ref, cluster::Partition partition,
+                 const cluster::Levels& levels, Writers& writers);
+  void NoteMerged(const cluster::KeyRef& ref, const cluster::Container& merged,
+                  const cluster::Levels& levels, Writers& writers);
+  // Passes the result on when the writers have answered.
+  void Delay(CallResult result, const Writers& writers, cluster::Time now);
+
+  void On(cluster::NodeId from, const cluster::AwaitWrites& message);
+  void On(cluster::NodeId from, const cluster::WritesEnded& message);
+  void PeerDown(cluster::NodeId peer);
+  // Call after each commit. It asks, answers, and ends the waits that are overdue.
+  void Committed(bool committed, cluster::Time now);
+  int64_t NextDeadline() const;
+
+  size_t size() const { return delayed_.size(); }
+  uint64_t total() const { return total_; }
+
+ private:
+  // Each field is a value of Vnodes::receipts.
+  struct Writer {
+    uint64_t wanted = 0;
+    uint64_t asked = 0;
+    uint64_t clean = 0;
+  };
+  struct Delayed {
+    CallResult result;
+    Writers writers;
+    uint64_t receipts;
+    int64_t until_us;
+  };
+  struct Question {
+    cluster::NodeId from;
+    uint64_t number;
+    cluster::RequestId mark;
+  };
+
+  void Ask();
+  void Answer();
+
+  cluster::Node& node_;
+  cluster::Vnodes& vnodes_;
+  CallResults& results_;
+  boost::container::flat_map<cluster::NodeId, Writer> writers_;
+  std::vector<Delayed> delayed_;     // the oldest first
+  std::vector<Question> questions_;  // those that this node has to answer, the oldest first
+  bool must_ask_ = false;
+  uint64_t total_ = 0;
+};
+
+}  // namespace cartwheel::server
