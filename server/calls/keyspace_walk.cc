@@ -68,7 +68,7 @@ KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
   if (request_.kind == WalkKind::kDbSize) {
     const uint64_t keys = page.database_keys;
     const uint64_t told = request_.share ? request_.share->Of(keys) : keys;
-    return Answer([told](resp::ReplyWriter& reply) { reply.Integer(static_cast<int64_t>(told)); });
+    return Done{IntegerReply(static_cast<int64_t>(told))};
   }
   ++pages_;
   looked_at_ += page.keys.size();

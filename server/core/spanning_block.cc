@@ -8,6 +8,7 @@
 #include "cluster/base/rendezvous.h"
 #include "server/core/client_words.h"
 #include "server/peers/cluster_errors.h"
+#include "server/spanning/swap.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -166,13 +167,18 @@ Task<bool> SpanningBlock::AreUnchanged(const ForwardedTransaction& transaction) 
 Task<Reply> SpanningBlock::RunCommand(const Command& command, Args args, resp::Protocol protocol) {
   block_.FindUser();
   Session& session = block_.session();
+  if (command.HasTrait(kCarriesSwap) ||
+      (command.HasTrait(kListsKeys) && command.walk == WalkKind::kNone)) {
+    const auto pair = ParseDatabasePair(args.last(2), parts_.config.databases);
+    if (!pair) co_return ErrorReply(pair.error());
+    co_return co_await SwapOverTeams(*pair, parts_.member.tagging(), *attempt_);
+  }
   if (IsBlock(command)) co_return co_await RunScript(command, args);
   if (command.parse != nullptr) {
     const KeyCommand on_keys{&command, args, session.database, protocol};
     co_return co_await commands_->Run(on_keys);
   }
   if (command.HasTrait(kListsKeys)) {
-    if (command.walk == WalkKind::kNone) co_return ErrorReply(kSwapNeedsOneTeam);
     const auto request = ParseKeyspaceRequest(command, args);
     if (!request) co_return ErrorReply(request.error());
     Task<Reply> walk = attempt_->Walk(*request, session.database, protocol);

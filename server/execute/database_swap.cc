@@ -4,21 +4,13 @@
 #include <set>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "cluster/base/stored_name.h"
+#include "server/execute/swap_errors.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
 namespace {
-
-std::unexpected<std::string> TooLargeToSwap() {
-  return std::unexpected(
-      fmt::format("ERR SWAPDB moves at most {} keys and {} MiB, of both databases together; MOVE "
-                  "takes a key of any size",
-                  kMostSwappedKeys, kMostSwappedBytes >> 20));
-}
 
 std::set<std::string> NamesIn(DatabasePair pair, cluster::Replica& replica, const KeyView& view,
                               int64_t now_ms) {
@@ -60,7 +52,7 @@ std::expected<void, std::string> SwapDatabases(DatabasePair pair, cluster::Repli
                                                cluster::Time now) {
   if (pair.first == pair.second) return {};
   if (replica.counts(pair.first).keys + replica.counts(pair.second).keys > kMostSwappedKeys)
-    return TooLargeToSwap();
+    return std::unexpected(TooLargeToSwap());
   const std::set<std::string> names = NamesIn(pair, replica, view, now.unix_ms);
   std::string said;
   const auto run = [&](std::string_view name, SwapOp op) {
@@ -77,7 +69,7 @@ std::expected<void, std::string> SwapDatabases(DatabasePair pair, cluster::Repli
     if (!ErrorTextOf(said).empty()) return std::unexpected(std::string(ErrorTextOf(said)));
     bytes +=
         static_cast<uint64_t>(*ParseInteger(std::string_view(said).substr(1, said.find('\r') - 1)));
-    if (bytes > kMostSwappedBytes) return TooLargeToSwap();
+    if (bytes > kMostSwappedBytes) return std::unexpected(TooLargeToSwap());
   }
   Notices earlier = std::move(view.notices());
   for (const std::string& name : names) run(name, {});

@@ -199,7 +199,8 @@ inline constexpr Command kServerRows[] = {
      .support = Command::Support::kDifferent,
      .note = "It is atomic, but moves the keys: 100,000 keys and 64 MiB at most, of both databases "
              "together. "
-             "In a cluster every node must have all keys, as three nodes do."},
+             "On several teams it is a spanning block with two keys for each name, and a key that "
+             "is created meanwhile may stay where it is."},
     {.name = "sync",
      .arity = 1,
      .flags = kAdmin | kNoScript | kNoAsyncLoading | kNoMulti,

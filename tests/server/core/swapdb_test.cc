@@ -51,16 +51,12 @@ TEST_P(SwapDb, AClientThatWaitsIsServed) {
 }
 
 TEST_P(SwapDb, DatabasesThatAreTooLargeStayAsTheyAre) {
-  Say({"SET a 1", "SETRANGE large 70000000 x"});
+  Say({"SET a 1", R"lua(EVAL "redis.call('set', KEYS[1], string.rep('x', 68e6))" 1 large)lua"});
   EXPECT_EQ(Say({"SWAPDB 0 1", "DBSIZE", "SWAPDB 0 16", "SWAPDB x 0"}), "-ERR 2 -ERR -ERR");
 }
 
-INSTANTIATE_TEST_SUITE_P(Nodes, SwapDb, testing::Values(1, 3), testing::PrintToStringParamName());
-
-TEST(SwapDbOnMoreNodesThanCopies, IsRefused) {
-  ClusterTester cluster(5);
-  EXPECT_THAT(cluster.Run(0, "SWAPDB 0 1"), testing::HasSubstr("every node has all keys"));
-}
+INSTANTIATE_TEST_SUITE_P(Nodes, SwapDb, testing::Values(1, 3, 5),
+                         testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace cartwheel::server::swapdb_test

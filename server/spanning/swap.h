@@ -1,0 +1,15 @@
+// SWAPDB in a spanning block. The values of both databases travel through the gateway.
+#pragma once
+
+#include "cluster/ring/tag_rules.h"
+#include "server/execute/database_swap.h"
+#include "server/spanning/block_attempt.h"
+
+namespace cartwheel::server {
+
+// Returns SWAPDB's reply. After an error it has changed no key. A key that another client creates
+// after the last listing stays in its database.
+Task<Reply> SwapOverTeams(DatabasePair pair, const cluster::Tagging& tagging,
+                          BlockAttempt& attempt);
+
+}  // namespace cartwheel::server
