@@ -35,7 +35,7 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
   const auto is_fit = [this](NodeId node) { return Serves(node) && !IsFull(node); };
   if (owns && is_fit(self_)) return self_;
   TeamId in_order(owners.begin(), owners.end());
-  if (!writes) SortForReads(in_order);
+  if (!writes && owners.size() > 1) SortForReads(in_order);
   for (const NodeId node : in_order) {
     if (is_fit(node) && parts_.copies.IsComplete(node, partition)) return node;
   }
