@@ -10,11 +10,8 @@ namespace cartwheel::cluster {
 // ---- questions
 
 bool Discovery::IsLookedFor() const {
-  if (!agreed_.is_member() || agreed_.IsSingle() || own_address_.IsLost()) return true;
-  return std::ranges::any_of(agreed_.known().topology.members, [this](
-                                                                   const TopologyMember& member) {
-    return member.node != context_.options.self && !member.gone && !roster_.IsLinked(member.node);
-  });
+  return !agreed_.is_member() || agreed_.IsSingle() || own_address_.IsLost() ||
+         !roster_.AreAllLinked();
 }
 
 void Discovery::ChooseTargets() {

@@ -114,8 +114,10 @@ void MoveDriver::OnTime(int64_t now_us) {
 
 int64_t MoveDriver::NextDeadline() const {
   // HasMovesToMake may place all partitions, for which only the proposer's clients should wait.
-  if (!agreed_.is_member() || !roster_.CanPropose()) return INT64_MAX;
-  return HasMovesToMake() || said_that_it_moves_ ? next_move_us_ : INT64_MAX;
+  // CanPropose compares two whole records, which is too much for every turn.
+  if (roster_.Proposer() != context_.options.self || !agreed_.is_member()) return INT64_MAX;
+  const bool has_work = said_that_it_moves_ || HasMovesToMake();
+  return has_work && roster_.CanPropose() ? next_move_us_ : INT64_MAX;
 }
 
 void MoveDriver::Stop() {

@@ -85,6 +85,17 @@ bool Roster::IsLinked(NodeId node) const {
   return peer != peers_.end() && peer->second.linked;
 }
 
+// Every turn asks for this. Members and peers are both in the order of their ids.
+bool Roster::AreAllLinked() const {
+  auto peer = peers_.begin();
+  for (const TopologyMember& member : agreed_.known().topology.members) {
+    if (member.node == context_.options.self || member.gone) continue;
+    while (peer != peers_.end() && peer->first < member.node) ++peer;
+    if (peer == peers_.end() || peer->first != member.node || !peer->second.linked) return false;
+  }
+  return true;
+}
+
 std::vector<NodeId> Roster::Linked() const {
   std::vector<NodeId> linked;
   for (const auto& [node, peer] : peers_) {

@@ -2,8 +2,8 @@
 // has last said of itself (MemberNews). It also sends this node's own news.
 #pragma once
 
+#include <boost/container/flat_map.hpp>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -61,6 +61,8 @@ class Roster {
   // node.
   const MemberNews* NewsOf(NodeId node) const;
   bool IsLinked(NodeId node) const;
+  // Members that are marked as `gone` do not count.
+  bool AreAllLinked() const;
   std::vector<NodeId> Linked() const;
   // Whether the member is linked and has sent its news. This node itself always counts as reached.
   bool IsReached(NodeId node) const;
@@ -102,7 +104,7 @@ class Roster {
   MembershipContext& context_;
   const AgreedTopology& agreed_;
   MemberNews own_news_;
-  std::map<NodeId, Peer> peers_;
+  boost::container::flat_map<NodeId, Peer> peers_;
   std::set<NodeId> silent_;
 };
 
