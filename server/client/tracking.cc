@@ -76,12 +76,18 @@ void Tracking::ReadFeed(SessionId writer) {
   feed_.ReadFrom(position_, [&](const cluster::KeyEvent& event) {
     if (event.cause == cluster::Cause::kCommitFailed) return InvalidateAll();
     if (!event.names_key()) return VoidAll();
-    Invalidate(cluster::ClientNameOf(event.key),
-               {event.cause == cluster::Cause::kWrite ? writer : 0, event.write});
+    const Writer by{event.cause == cluster::Cause::kWrite ? writer : 0, event.write};
+    TellPrefixes(cluster::ClientNameOf(event.key), by);
+    TellReaders(cluster::ClientNameOf(event.key), by);
   });
 }
 
-void Tracking::Invalidate(std::string_view key, const Writer& writer) {
+bool Tracking::HasPrefixOf(std::string_view key) const {
+  return std::ranges::any_of(prefixes_,
+                             [key](const auto& each) { return key.starts_with(each.first); });
+}
+
+void Tracking::TellPrefixes(std::string_view key, const Writer& writer) {
   for (auto& [name, prefix] : prefixes_) {
     if (!key.starts_with(name)) continue;
     const auto [changed, is_new] = prefix.changed.emplace(key, writer);
@@ -90,6 +96,9 @@ void Tracking::Invalidate(std::string_view key, const Writer& writer) {
     if (only.session != writer.session) only.session = 0;
     if (only.write != writer.write) only.write = {};
   }
+}
+
+void Tracking::TellReaders(std::string_view key, const Writer& writer) {
   if (const auto found = keys_.find(key); found != keys_.end()) Forget(found, writer);
 }
 

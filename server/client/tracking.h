@@ -49,7 +49,10 @@ class Tracking {
   void NoteServed(Session& session, const Command& command);
   // Invalidates the keys that have changed since the last call. `writer` has changed them, or is 0.
   void ReadFeed(SessionId writer = 0);
-  void Invalidate(std::string_view key, const Writer& writer);
+  // Both invalidate a key: for the clients that have read it, and for those with BCAST.
+  void TellReaders(std::string_view key, const Writer& writer);
+  void TellPrefixes(std::string_view key, const Writer& writer);
+  bool HasPrefixOf(std::string_view key) const;
   // Tells all clients that their whole caches are void.
   void VoidAll();
   // Any key may have changed. It names those that it knows: some clients take no VoidAll.

@@ -71,8 +71,22 @@ void KeyNews::On(const cluster::KeysChanged& changed) {
     ++gaps_;
     clients_.tracking().VoidAll();
   }
-  for (const auto& key : changed.keys)
-    clients_.tracking().Invalidate(key.name, {.write = key.write});
+  Tracking& tracking = clients_.tracking();
+  for (const auto& key : changed.keys) {
+    tracking.TellReaders(key.name, {.write = key.write});
+    if (tracking.HasPrefixOf(key.name) &&
+        owner_news_.Add(key.name, key.write, CountOwnersThatTell({key.database, key.name})))
+      tracking.TellPrefixes(key.name, {.write = key.write});
+  }
+}
+
+size_t KeyNews::CountOwnersThatTell(const cluster::KeyRef& ref) const {
+  cluster::Node& node = member_.node();
+  const auto owners =
+      node.ring().OwnersOf(cluster::PartitionOfKey(member_.tagging().StoredNameOf(ref)));
+  return static_cast<size_t>(std::ranges::count_if(owners, [&](cluster::NodeId owner) {
+    return owner != node.self() && node.peers().IsHealthy(owner);
+  }));
 }
 
 void KeyNews::NoteGap() {
@@ -81,6 +95,9 @@ void KeyNews::NoteGap() {
 }
 
 void KeyNews::Inspect(Now now) {
+  owner_news_.TakeOverdue([this](std::string_view key, const cluster::Context::Interval& write) {
+    clients_.tracking().TellPrefixes(key, {.write = write});
+  });
   if (!member_.has_peers()) return;
   std::vector<cluster::NodeId> healthy = member_.node().peers().Healthy();
   std::erase_if(healthy, [this](cluster::NodeId it) { return !member_.node().ring().IsNear(it); });

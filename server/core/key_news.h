@@ -12,6 +12,7 @@
 #include "server/client/clients.h"
 #include "server/config/config.h"
 #include "server/core/audience.h"
+#include "server/core/owner_news.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
@@ -40,6 +41,7 @@ class KeyNews {
   void NoteGap();
   void Publish(const Notice& notice);
   void PassFeedOn();
+  size_t CountOwnersThatTell(const cluster::KeyRef& ref) const;
   bool MayMissChanges() const;
 
   const Config& config_;
@@ -48,6 +50,8 @@ class KeyNews {
   const Audience& audience_;
   const cluster::ChangeFeed& feed_;
   cluster::ChangeFeed::Position position_ = 0;
+  OwnerNews
+      owner_news_;  // for clients with BCAST; the others stop tracking a key at its first news
   // As of the last Inspect.
   std::vector<cluster::NodeId> healthy_;
   uint64_t epoch_ = 0;  // the latest of any partition

@@ -126,6 +126,17 @@ TEST_P(News, ABroadcastTellsOfItsPrefixAlone) {
                                            testing::Not(HasSubstr("other"))));
 }
 
+TEST_P(News, ABroadcastTellsOfEachWriteOnceAndWithoutDelay) {
+  const size_t node = cluster_.NodesFor("k").back();
+  Track(node, "BCAST");
+  for (const char* const write : {"SET k 1", "INCR k", "GETDEL k", "HSET k f 1 g 2", "DEL k"}) {
+    cluster_.Run(0, write);
+    cluster_.Advance(5'000);
+    EXPECT_EQ(cluster_.at(node).Take("cache"), InvalidationOf("k")) << write;
+    EXPECT_EQ(Pushed(node), "") << write;
+  }
+}
+
 TEST_P(News, WithOptInOnlyTheNextReadIsTracked) {
   Track(0, "OPTIN");
   for (const std::string_view line : {"GET a", "CLIENT CACHING YES", "GET b", "GET c"})
@@ -184,6 +195,15 @@ TEST_P(NewsInAFault, ANodeThatLosesItsPeersInvalidatesEachKeyByName) {
   cluster_.Run(1, "cache", "GET k");
   cluster_.CutOff(1);
   EXPECT_EQ(Pushed(1), InvalidationOf("k"));
+}
+
+TEST_P(NewsInAFault, ABroadcastDoesNotWaitLongForASlowOwner) {
+  const std::vector<size_t> order = cluster_.NodesFor("k");
+  Track(order.back(), "BCAST");
+  cluster_.Stall(order[1]);
+  cluster_.Run(order[0], "SET k 1");
+  cluster_.Advance(20'000);
+  EXPECT_THAT(Pushed(order.back()), HasSubstr(InvalidationOf("k")));
 }
 
 TEST_P(NewsInAFault, ANodeThatWasAwayLearnsTheClassesOfEvents) {
