@@ -233,7 +233,7 @@ class World {
       (this->*kind)();
       Pass(Upto(random_.Percent(60) ? kSecondUs : 4 * kSecondUs));
     }
-    if (!shape_.spans && random_.Percent(50)) CheckMajorityDecides();
+    if (random_.Percent(50)) CheckMajorityDecides();
     Heal();
     Pass(Upto(kSecondUs));
     CheckAllKeys();
@@ -470,9 +470,12 @@ class World {
     Heal();
     if (!OwnersStay()) return;
     std::vector<Host> owners = Owners();
+    std::set<Host> minority(owners.begin(), owners.end());
     for (const size_t majority = cluster::MajorityOf(owners.size()); owners.size() > majority;)
       owners.erase(owners.begin() + static_cast<std::ptrdiff_t>(random_.Below(owners.size())));
-    CutOff({owners.begin(), owners.end()});
+    for (const Host owner : owners) minority.erase(owner);
+    // A spanning block needs a majority of the other teams too.
+    CutOff(shape_.spans ? minority : std::set(owners.begin(), owners.end()));
     const Host host = owners[random_.Below(owners.size())];
     if (!DecidesInTime(host) && OwnersStay()) FailToDecide(host);
   }
