@@ -1,8 +1,9 @@
-// Takes the values out of a flat reply that a ReplyWriter has encoded: one value, or arrays of
-// values. A node needs it for replies that come from another node, since those travel as the bytes
+// Takes the values out of a reply that a ReplyWriter has encoded.
+// A node needs it for replies that come from another node, since those travel as the bytes
 // for the client. A reply that is cut off gives what it has.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -22,6 +23,23 @@ class ReplyValues {
     const int64_t length = line.starts_with('$') ? ParseInteger(line.substr(1)).value_or(-1) : -1;
     const size_t body = length < 0 ? 0 : static_cast<size_t>(length) + kEnd.size();
     return Take(line.size() + kEnd.size() + body);
+  }
+
+  // Returns the next value as it is encoded, with all the values that it contains.
+  std::string_view TakeNested() {
+    const std::string_view all = rest_;
+    for (size_t missing = 1; missing > 0 && !rest_.empty(); --missing) {
+      const char type = rest_[0];
+      Take(1);
+      const int64_t number = ParseInteger(Line()).value_or(-1);
+      Take(Line().size() + kEnd.size());
+      if (number < 0) continue;
+      const size_t count = std::min(static_cast<size_t>(number), rest_.size());
+      if (type == '$' || type == '=') Take(count + kEnd.size());
+      if (type == '*' || type == '~') missing += count;
+      if (type == '%') missing += 2 * count;
+    }
+    return all.substr(0, all.size() - rest_.size());
   }
 
   // Returns the text of the next value if that is a string, and otherwise nothing.

@@ -95,17 +95,25 @@ void TakeStates(Transaction& transaction, Reply& reply) {
   reply = OkReply();
 }
 
-// Handles a reply that an EXEC with watched keys waits for. If the reply is only an intermediate
-// result, the function notes that result in `exec`. It then empties the reply, so that the client
-// does not get it.
-void TakeReplyOfWatchedExec(RunningExec& exec, Reply& reply) {
-  WatchedExec& watched = *exec.watched;
-  if (watched.stage == WatchedExec::Stage::kChecking) {
-    if (reply.summary.status != Status::kDone) watched.refusal = reply.bytes;
-  } else if (reply.summary.status == Status::kSpans) {
-    watched.stage = WatchedExec::Stage::kUnchecked;
+// Handles a reply that a pending EXEC waits for. If the reply is only an intermediate result, the
+// function notes that result in `exec`. It then empties the reply, so that the client does not get
+// it.
+void TakeReplyOfPendingExec(RunningExec& exec, Reply& reply) {
+  PendingExec& pending = *exec.pending;
+  const Status status = reply.summary.status;
+  const bool has_rest = pending.in_block.size() < pending.queue.size();
+  if (pending.stage == PendingExec::Stage::kChecking) {
+    if (status != Status::kDone) pending.refusal = reply.bytes;
+  } else if (status == Status::kSpans) {
+    pending.stage = PendingExec::Stage::kUnchecked;
+  } else if (has_rest && status == Status::kDone) {
+    resp::ReplyValues elements(std::string_view(reply.bytes).substr(reply.bytes.find('\n') + 1));
+    for (const size_t index : pending.in_block) pending.queue[index].reply = elements.TakeNested();
+  } else if (has_rest && pending.watched.empty()) {
+    // As in Redis, commands that fail do not keep the others from running.
+    for (const size_t index : pending.in_block) pending.queue[index].reply = reply.bytes;
   } else {
-    return exec.watched.reset();
+    return exec.pending.reset();
   }
   reply.bytes.clear();
 }
@@ -767,6 +775,10 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   if (has_blocked) call->began_us = telemetry_.lap_us();
   const auto rests_on =
       reply.uncommitted ? Position::RestsOn::kChanges : Position::RestsOn::kStoredData;
+  // Such a plain write has failed as a spanning block before.
+  if (reply.summary.status == Status::kSpans && session.exec.pending == nullptr &&
+      routing().MaySpan())
+    reply = ErrorReply(kLargeNeedsMajorities);
   if (!call->places.empty() && !reply.summary.is_error())
     reply = WithRepeatedValues(reply.bytes, call->places, session.protocol);
   if (replies.IsElement(id) && !session.exec.reply_size.Admit(reply.bytes.size()))
@@ -777,8 +789,8 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   if (call->selects && reply.summary.status == Status::kDone) session.database = *call->selects;
   if (call->command != nullptr && call->command->HasTrait(kWatchesKeys))
     TakeStates(session.transaction, reply);
-  if (session.exec.watched != nullptr && id >= session.exec.watched->first_reply)
-    TakeReplyOfWatchedExec(session.exec, reply);
+  if (session.exec.pending != nullptr && id >= session.exec.pending->first_reply)
+    TakeReplyOfPendingExec(session.exec, reply);
   // `call->command` is nullptr for WAIT, which never finds an item.
   const bool found_item = call->command != nullptr && reply.summary.status == Status::kDone;
   const Command* const served = has_blocked && found_item ? call->command : nullptr;

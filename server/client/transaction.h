@@ -21,6 +21,7 @@ struct QueuedCommand {
   const Command* command;
   std::vector<std::string> args;
   std::optional<cluster::Levels> levels;  // quorums that DYN.QUORUM set for this command alone
+  std::string reply{};                    // set if the command has run in a block
 
   std::vector<std::string_view> views() const { return {args.begin(), args.end()}; }
 };
@@ -76,10 +77,10 @@ class ExecReplySize {
   size_t bytes_ = 0;
 };
 
-// An EXEC in a cluster that waits for the owners of its watched keys.
-struct WatchedExec {
+// An EXEC in a cluster that waits for other nodes before it begins its reply.
+struct PendingExec {
   enum class Stage : uint8_t {
-    kAsOneBlock,  // the whole transaction was sent as one atomic block
+    kAsOneBlock,  // the watched keys and the commands `in_block` were sent as one atomic block
     kUnchecked,   // it cannot run as one block, and the watched keys are not yet checked
     kChecking,    // the watched keys are being checked; then the commands run one by one
   };
@@ -87,7 +88,8 @@ struct WatchedExec {
   ReplyId first_reply = kNoReply;  // the first of the replies that this EXEC waits for
   std::vector<QueuedCommand> queue;
   std::vector<WatchedKey> watched;
-  std::string refusal{};  // if the check of the watched keys failed: the reply for EXEC
+  std::vector<size_t> in_block{};  // indexes into `queue`
+  std::string refusal{};           // if the check of the watched keys failed: the reply for EXEC
 };
 
 struct RunningExec {
@@ -99,10 +101,10 @@ struct RunningExec {
   size_t begun = 0;                       // of these commands
   bool is_silent = false;                 // CLIENT REPLY OFF or SKIP was in force when EXEC began
   std::optional<cluster::Levels> levels;  // EXEC's own quorums, the default for its commands
-  std::unique_ptr<WatchedExec> watched;
+  std::unique_ptr<PendingExec> pending;
 
   bool has_rest() const { return begun < queue.size(); }
-  bool is_unfinished() const { return has_rest() || watched != nullptr; }
+  bool is_unfinished() const { return has_rest() || pending != nullptr; }
 };
 
 }  // namespace cartwheel::server

@@ -190,13 +190,12 @@ bool Scripts::IsUnknown(const Command& command, Args args) {
   return command.program == Program::kSha && blocks_.MakeEngine().Find(args[1]) == nullptr;
 }
 
-bool Scripts::NameAsText(const Command& command, std::vector<std::string_view>& args) {
-  if (command.program != Program::kSha) return true;
+void Scripts::NameAsText(const Command& command, std::vector<std::string_view>& args) {
+  if (command.program != Program::kSha) return;
   const Script* const script = blocks_.MakeEngine().Find(args[1]);
-  if (script == nullptr) return false;
+  if (script == nullptr) return;
   args[0] = (command.flags & kReadOnly) != 0 ? "eval_ro" : "eval";
   args[1] = script->body();
-  return true;
 }
 
 bool Scripts::OnlyReads(const Session& session, const Command& command, Args args) {

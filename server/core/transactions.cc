@@ -51,28 +51,61 @@ void Transactions::Exec(Session& session, Now now) {
 bool Transactions::AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
                                    std::vector<WatchedKey> watched, Now now) {
   const ReplyId first_reply = session.replies.last_id() + 1;
-  const bool has_parts = queue.size() > 1 || !watched.empty();
   const bool is_one_block =
-      has_parts && BeginBlock(session, queue, watched, FindCommand(kTransactionBlock.name), now);
-  if (watched.empty() || (!is_one_block && IsPlanted(Mutation::kIgnoresWatch))) return is_one_block;
-  session.exec.watched =
-      std::make_unique<WatchedExec>(WatchedExec{.stage = WatchedExec::Stage::kAsOneBlock,
+      BeginBlock(session, queue, watched, FindCommand(kTransactionBlock.name), now);
+  if (!is_one_block && (watched.empty() || IsPlanted(Mutation::kIgnoresWatch))) return false;
+  if (watched.empty() && in_block_.size() == queue.size()) return true;
+  session.exec.pending =
+      std::make_unique<PendingExec>(PendingExec{.stage = PendingExec::Stage::kAsOneBlock,
                                                 .first_reply = first_reply,
                                                 .queue = std::move(queue),
-                                                .watched = std::move(watched)});
+                                                .watched = std::move(watched),
+                                                .in_block = in_block_});
   is_one_block ? cluster_->AwaitAll(session) : CompareWatched(session, now);
   return true;
 }
 
-// Sends the transaction to the coordinator of its keys as one atomic block. Returns false, and
-// sends nothing, if its keys do not allow that or one of its commands must run on this node.
+Transactions::Place Transactions::PlaceOf(const Session& session, const QueuedCommand& queued,
+                                          Args args) const {
+  const Command& command = *queued.command;
+  if (queued.levels) return Place::kEndsBlock;
+  // A command that the ACL denies only has to get its error.
+  if (session.user->Check(command, args) || !session.user->DeniedOptionOf(command, args).empty())
+    return Place::kAfterBlock;
+  const cluster::Routing& routing = cluster_->routing();
+  if (FindsKeys(command, args) ? routing.IsOneTeam() || routing.MaySpan()
+                               : command.HasTrait(kSelects) || RunsOnAnyNode(command))
+    return Place::kInBlock;
+  const bool keeps_order = command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kNeedsReplica) ||
+                           command.HasTrait(kAffectsLater);
+  return keeps_order ? Place::kEndsBlock : Place::kAfterBlock;
+}
+
+void Transactions::FillBlock(const Session& session, std::span<const QueuedCommand> queue,
+                             ForwardedTransaction& transaction) {
+  in_block_.clear();
+  transaction.commands.reserve(queue.size());
+  for (size_t i = 0; i < queue.size(); ++i) {
+    std::vector<std::string_view> args = queue[i].views();
+    const Place place = PlaceOf(session, queue[i], args);
+    if (place == Place::kEndsBlock) return;
+    if (place == Place::kAfterBlock) continue;
+    scripts_.NameAsText(*queue[i].command, args);
+    transaction.commands.push_back(std::move(args));
+    in_block_.push_back(i);
+  }
+}
+
+// Sends the watched keys and the commands that can travel as one atomic block. Returns false, and
+// sends nothing, if they need no block, or if their keys do not allow one.
 bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                               std::span<const WatchedKey> watched, const Command* counted_as,
                               Now now) {
   const cluster::Routing& routing = cluster_->routing();
   ForwardedTransaction transaction;
   std::vector<std::string_view> keys;
-  transaction.commands.reserve(queue.size());
+  FillBlock(session, queue, transaction);
+  if (in_block_.size() <= 1 && watched.empty()) return false;
   keys.reserve(watched.size() + queue.size());
   size_t bytes = 0;
   bool uses_other_databases = false;
@@ -85,24 +118,19 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   // The first watched key picks the coordinator. Sort, so that transactions which watch the same
   // keys get the same one.
   std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
-  for (const QueuedCommand& queued : queue) {
-    auto& command = transaction.commands.emplace_back(queued.args.begin(), queued.args.end());
-    const bool finds_keys = FindsKeys(*queued.command, command);
-    const bool selects = queued.command->HasTrait(kSelects);
-    const bool can_travel = finds_keys ? routing.IsOneTeam() || routing.MaySpan()
-                                       : selects || RunsOnAnyNode(*queued.command);
-    if (!can_travel || queued.levels) return false;
-    uses_other_databases |= selects;
-    uses_other_keys |= finds_keys || IsBlock(*queued.command);
-    // If the ACL denies a command, run the commands one by one, so that each gets its own error.
-    if (session.user->Check(*queued.command, command) ||
-        !session.user->DeniedOptionOf(*queued.command, command).empty())
-      return false;
-    if (!scripts_.NameAsText(*queued.command, command)) return false;
-    for (const std::string_view arg : command) bytes += arg.size();
-    KeyIndexesOf(*queued.command, command, key_indexes_);
-    for (const size_t index : key_indexes_) keys.push_back(command[index]);
+  bool has_script = false;
+  for (size_t i = 0; i < in_block_.size(); ++i) {
+    const Command& command = *queue[in_block_[i]].command;
+    const Args args = transaction.commands[i];
+    has_script |= IsBlock(command);
+    uses_other_databases |= command.HasTrait(kSelects);
+    uses_other_keys |= has_script || FindsKeys(command, args);
+    for (const std::string_view arg : args) bytes += arg.size();
+    KeyIndexesOf(command, args, key_indexes_);
+    for (const size_t index : key_indexes_) keys.push_back(args[index]);
   }
+  if (keys.empty() && has_script && routing.MaySpan())
+    keys.emplace_back("");  // leads to a coordinator
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
   const bool is_whole = keys.size() <= kMostKeysOfBlock
                             ? routing.MaySpan() || routing.AreOfOneTeam(keys)
@@ -118,20 +146,21 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   args_ = {kTransactionBlock.name, program, count};
   args_.insert(args_.end(), keys.begin(), keys.end());
   const cluster::Database database = session.database;
-  for (size_t i = 0; i < queue.size(); ++i) {
+  for (size_t i = 0; i < in_block_.size(); ++i) {
+    const QueuedCommand& queued = queue[in_block_[i]];
     // MONITOR and SLOWLOG show EVALSHA as the client has sent it.
-    transaction.commands[i].assign(queue[i].args.begin(), queue[i].args.end());
-    telemetry_.CountCall(*queue[i].command);
-    clients_.monitors().Feed(session, *queue[i].command, transaction.commands[i], now);
-    if (queue[i].command->HasTrait(kSelects))
+    transaction.commands[i].assign(queued.args.begin(), queued.args.end());
+    telemetry_.CountCall(*queued.command);
+    clients_.monitors().Feed(session, *queued.command, transaction.commands[i], now);
+    if (queued.command->HasTrait(kSelects))
       session.database = ParseSelect(transaction.commands[i], config_).value_or(session.database);
   }
   const cluster::Database selected = std::exchange(session.database, database);
   cluster_->RunBlock(session, kTransactionBlock, args_, counted_as, now);
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
   if (selected != database) call.selects = selected;
-  for (size_t i = 0; i < queue.size(); ++i)
-    KeepForSlowLog(*queue[i].command, transaction.commands[i], call);
+  for (size_t i = 0; i < in_block_.size(); ++i)
+    KeepForSlowLog(*queue[in_block_[i]].command, transaction.commands[i], call);
   // So that no later command overtakes it.
   if (uses_other_keys || uses_other_databases) cluster_->AwaitAll(session);
   return true;
@@ -156,9 +185,10 @@ bool Transactions::MayRunOnSeveralTeams(const ForwardedTransaction& transaction)
 
 void Transactions::Resume(Session& session, Now now) {
   RunningExec& exec = session.exec;
-  if (exec.watched == nullptr) return RunRest(session, now);
-  if (exec.watched->stage != WatchedExec::Stage::kChecking) return CompareWatched(session, now);
-  const std::unique_ptr<WatchedExec> compared = std::move(exec.watched);
+  if (exec.pending == nullptr) return RunRest(session, now);
+  if (exec.pending->stage == PendingExec::Stage::kUnchecked && !exec.pending->watched.empty())
+    return CompareWatched(session, now);
+  const std::unique_ptr<PendingExec> compared = std::move(exec.pending);
   session.replies.HoldPushes();  // Dispatcher::EndReply releases them
   if (compared->refusal.empty()) return BeginOneByOne(session, std::move(compared->queue), now);
   if (!exec.is_silent) session.replies.Append(compared->refusal);
@@ -167,9 +197,9 @@ void Transactions::Resume(Session& session, Now now) {
 // Checks the watched keys by beginning one empty atomic block for each database and slot, and has
 // the session wait for all of them.
 void Transactions::CompareWatched(Session& session, Now now) {
-  session.exec.watched->stage = WatchedExec::Stage::kChecking;
+  session.exec.pending->stage = PendingExec::Stage::kChecking;
   std::map<std::pair<cluster::Database, cluster::Slot>, std::vector<WatchedKey>> by_slot;
-  for (const WatchedKey& key : session.exec.watched->watched)
+  for (const WatchedKey& key : session.exec.pending->watched)
     by_slot[{key.database, cluster::SlotOf(key.key)}].push_back(key);
   const cluster::Database database = session.database;
   const auto levels = std::exchange(session.command_levels, session.exec.levels);
@@ -199,7 +229,12 @@ void Transactions::RunRest(Session& session, Now now) {
   const auto levels = session.command_levels;
   exec.is_running = true;
   while (exec.has_rest()) {
-    const QueuedCommand& queued = exec.queue[exec.begun];
+    QueuedCommand& queued = exec.queue[exec.begun];
+    if (!queued.reply.empty()) {
+      replies.Fill(replies.ReserveElement(), std::move(queued.reply), {});
+      ++exec.begun;
+      continue;
+    }
     args_.assign(queued.args.begin(), queued.args.end());
     if (MustWait(session, *queued.command, args_)) break;
     ++exec.begun;

@@ -1,10 +1,11 @@
 // Runs EXEC.
 //
 // The commands run one by one at the client's node. Without peers none of them waits, so one turn
-// and one commit make them atomic. A cluster has to run them where their keys are: it sends them to
-// that coordinator as one atomic block, if the keys and commands allow it.
+// and one commit make them atomic. A cluster has to run them where their keys are: it sends them as
+// one atomic block. Commands that only this node can run, such as INFO, run after that block.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -35,8 +36,18 @@ class Transactions {
   void Resume(Session& session, Now now);
 
  private:
+  // Where a queued command runs in a cluster.
+  enum class Place : uint8_t {
+    kInBlock,
+    kAfterBlock,  // later commands may run before it
+    kEndsBlock,   // it runs after the block, and so do all later commands
+  };
+
   bool AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
                        std::vector<WatchedKey> watched, Now now);
+  Place PlaceOf(const Session& session, const QueuedCommand& queued, Args args) const;
+  void FillBlock(const Session& session, std::span<const QueuedCommand> queue,
+                 ForwardedTransaction& transaction);
   bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                   std::span<const WatchedKey> watched, const Command* counted_as, Now now);
   bool MayRunOnSeveralTeams(const ForwardedTransaction& transaction);
@@ -51,6 +62,7 @@ class Transactions {
   Invoker& invoker_;
   Scripts& scripts_;
   ClusterCalls* cluster_;
+  std::vector<size_t> in_block_;        // the places in the queue of the last block's commands
   std::vector<size_t> key_indexes_;     // scratch, reused
   std::vector<std::string_view> args_;  // scratch, reused
 };

@@ -70,6 +70,8 @@ enum Trait : uint32_t {
   kCarriesTransaction = 1U << 24,
   kCarriesSwap = 1U << 25,
   kCarriesStep = 1U << 26,  // of a spanning block (execute/block_step.h)
+  // It uses no key, but can change what later commands of its transaction do or answer.
+  kAffectsLater = 1U << 27,
 };
 
 }  // namespace cartwheel::server

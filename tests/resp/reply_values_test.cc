@@ -1,5 +1,7 @@
 #include "resp/reply_values.h"
 
+#include <string>
+
 #include <gtest/gtest.h>
 
 namespace cartwheel::resp::reply_values_test {
@@ -18,6 +20,15 @@ TEST(ReplyValues, OnlyAStringHasAText) {
   ReplyValues values("+hash\r\n$4\r\na\r\nb\r\n$0\r\n\r\n$-1\r\n-ERR no\r\n+last\r\n");
   for (const char* const text : {"hash", "a\r\nb", "", "", "", "last", ""})
     EXPECT_EQ(values.TakeText(), text);
+}
+
+TEST(ReplyValues, ANestedValueIsTakenWhole) {
+  for (const std::string value :
+       {":3\r\n", "*-1\r\n", "*0\r\n", "$4\r\n*2\r\n\r\n", "=6\r\ntxt:\r\n\r\n",
+        "*2\r\n%1\r\n+a\r\n~2\r\n,1\r\n_\r\n$-1\r\n"}) {
+    EXPECT_EQ(ReplyValues(value + "+next\r\n").TakeNested(), value);
+  }
+  EXPECT_EQ(ReplyValues("*9\r\n$5\r\nab").TakeNested(), "*9\r\n$5\r\nab");
 }
 
 TEST(ReplyValues, AReplyThatIsCutOffGivesWhatItHas) {

@@ -130,6 +130,10 @@ TEST_F(Spanning, CommandsAndTransactionsAnswerAsALoneNodeDoes) {
                                             "EXPIRETIME ?",
                                             "DBSIZE",
                                             "MSET ? 1 ?",
+                                            "CLIENT GETNAME",
+                                            "UNWATCH",
+                                            "SCRIPT FLUSH",
+                                            "EVALSHA " + std::string(40, 'f') + " 1 ?",
                                             "PING"};
   ServerTester model;
   Random random(1);
@@ -279,6 +283,39 @@ TEST_F(Spanning, ReadsAndWritesWaitForAnIntentThatNoClientCanSee) {
   EXPECT_THAT(Run(R"(GET "\xffcartwheel:block:{1}")"), HasSubstr("reserved"));
 }
 
+TEST_F(Spanning, ATransactionIsAtomicBesideCommandsOfItsGateway) {
+  Send(gateway_, "payer",
+       "MULTI\r\nCLIENT SETNAME me\r\nINCRBY A 1\r\nCLIENT GETNAME\r\nINCRBY B 2\r\nSCRIPT FLUSH");
+  nodes_.Settle();
+  PayersReply();
+  Send(gateway_, "payer", "EXEC\r\nPING");
+  HopUntil([&] { return HoldsAt(OfA()).size() > 0 && HoldsAt(OfB()).size() > 0; });
+  nodes_.Advance(kSecond / 10);
+  EXPECT_EQ(PayersReply(), "*5\r\n+OK\r\n:1\r\n$2\r\nme\r\n:2\r\n+OK\r\n+PONG\r\n");
+}
+
+TEST_F(Spanning, CommandsOfTheGatewayDoNotRunIfAWatchedKeyHasChanged) {
+  Run("WATCH A");
+  Run(OfB(), "SET A theirs");
+  for (const char* const line : {"MULTI", "CLIENT SETNAME me", "INCR B"}) Run(line);
+  EXPECT_EQ(Run("EXEC"), "(nil array)");
+  EXPECT_EQ(Run("CLIENT GETNAME"), "(nil)");
+}
+
+TEST_F(Spanning, NoCommandOfATransactionOvertakesAFlush) {
+  for (const char* const line : {"MULTI", "INCR A", "INCR B", "FLUSHDB", "INCR B", "EXEC"})
+    Run(line);
+  EXPECT_EQ(Run("MGET A B"), "1) (nil)\n2) \"1\"");
+}
+
+TEST_F(Spanning, ScriptsWithoutKeysAreOneBlockInATransaction) {
+  const std::string script = R"~(EVAL "return redis.call('incr', ARGV[1])" 0)~";
+  Send(gateway_, "payer", "MULTI\r\n" + script + " A \r\n" + script + " B \r\nEXEC");
+  HopUntil([&] { return HoldsAt(OfA()).size() > 0 && HoldsAt(OfB()).size() > 0; });
+  nodes_.Advance(kSecond / 10);
+  EXPECT_THAT(PayersReply(), testing::EndsWith("*2\r\n:1\r\n:1\r\n"));
+}
+
 TEST_F(Spanning, AnIntentOutlivesItsBranch) {
   Run("MSET A 100 B 100");
   Pay();
@@ -400,6 +437,16 @@ TEST_F(Spanning, AKeyIsDynamosAgainWhileItsOutcomeCannotBeReached) {
   nodes_.HealAll();
   AwaitEnd();
   for (size_t node = 0; node < kNodes; ++node) EXPECT_EQ(Run(node, "LRANGE B 0 -1"), "1) \"new\"");
+}
+
+TEST_F(Spanning, ACommandOnAVeryLargeCollectionSaysThatItNeedsAMajority) {
+  Run(R"~(EVAL "for i = 1, 17 do redis.call('sadd', KEYS[1], string.rep('x', 2^20) .. i) end" 1 B)~");
+  nodes_.CutOff(Owners(keys_[0])[1]);
+  nodes_.CutOff(gateway_);
+  nodes_.Advance(10 * kSecond);
+  Send(OfA(), "client", "SUNIONSTORE A B");
+  nodes_.Advance(5 * kSecond);
+  EXPECT_THAT(nodes_.at(OfA()).Take("client"), StartsWith("-NOREPLICAS the keys are on different"));
 }
 
 TEST_F(Spanning, APlainWriteOfSeveralKeysNeedsNoMajority) {
