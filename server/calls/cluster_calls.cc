@@ -110,7 +110,13 @@ void TakeReplyOfPendingExec(RunningExec& exec, Reply& reply) {
     resp::ReplyValues elements(std::string_view(reply.bytes).substr(reply.bytes.find('\n') + 1));
     for (const size_t index : pending.in_block) pending.queue[index].reply = elements.TakeNested();
   } else if (has_rest && pending.watched.empty()) {
-    // As in Redis, commands that fail do not keep the others from running.
+    // Later commands on data fail with the block: without its SELECT they would use another
+    // database. The others run, since a client counts on such as CLIENT REPLY.
+    for (QueuedCommand& queued : pending.queue) {
+      const Command& command = *queued.command;
+      if (command.HasFlag(kWrite | kReadOnly) || command.parse != nullptr || IsBlock(command))
+        queued.reply = reply.bytes;
+    }
     for (const size_t index : pending.in_block) pending.queue[index].reply = reply.bytes;
   } else {
     return exec.pending.reset();

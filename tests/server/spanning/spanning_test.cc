@@ -439,6 +439,16 @@ TEST_F(Spanning, AKeyIsDynamosAgainWhileItsOutcomeCannotBeReached) {
   for (size_t node = 0; node < kNodes; ++node) EXPECT_EQ(Run(node, "LRANGE B 0 -1"), "1) \"new\"");
 }
 
+TEST_F(Spanning, NoWriteOfATransactionRunsAfterItsBlockHasFailed) {
+  Run("SET B kept");
+  nodes_.CutOff(Owners(keys_[0])[1]);
+  nodes_.CutOff(gateway_);
+  Send(OfB(), "payer", "MULTI\r\nSELECT 1\r\nINCRBY A 1\r\nSCRIPT FLUSH\r\nSET B lost\r\nEXEC");
+  nodes_.Advance(10 * kSecond);
+  EXPECT_THAT(nodes_.at(OfB()).Take("payer"), HasSubstr("*4\r\n-"));
+  EXPECT_EQ(Run(OfB(), "GET B"), "\"kept\"");
+}
+
 TEST_F(Spanning, ACommandOnAVeryLargeCollectionSaysThatItNeedsAMajority) {
   Run(R"~(EVAL "for i = 1, 17 do redis.call('sadd', KEYS[1], string.rep('x', 2^20) .. i) end" 1 B)~");
   nodes_.CutOff(Owners(keys_[0])[1]);
