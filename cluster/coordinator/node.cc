@@ -353,7 +353,12 @@ void Node::On(NodeId from, const Together& message, Time now) {
   const Outbox::Whole whole(peers_.outbox());
   std::vector<Message> messages;
   for (const Frame& frame : FramesOf(message)) messages.push_back(*DecodeMessage(frame));
-  if (release_03_.AreAhead(messages)) return epochs_.Park(from, message, now);
+  // A new owner gets its actor with the new ring, so it can judge no copy of a block before that.
+  const auto is_ahead = [this](const Message& each) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    return copy != nullptr && copy->epoch > ring_.EpochOf(PartitionOfKey(copy->ref.key));
+  };
+  if (std::ranges::any_of(messages, is_ahead)) return epochs_.Park(from, message, now);
   const auto must_wait = [this](const Message& each) {
     return std::visit([this](const auto& its) { return MustWaitForQuiet(its); }, each);
   };

@@ -1,5 +1,6 @@
 // A partition on its way from one member to another: what comes, what is refused, what is let go.
 #include <string>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -58,6 +59,24 @@ TEST_F(MovingData, WhoComesGetsAllAndIsThenComplete) {
   EXPECT_TRUE(machines_[kB].store->IsComplete(Moving()));
   EXPECT_TRUE(machines_[kB].store->vnodes().Of(Moving()).received.Includes(
       machines_[kA].store->vnodes().Of(Moving()).received));
+}
+
+TEST_F(MovingData, ABlockWaitsForANewOwnerThatHasNotHeardOfTheMove) {
+  Stop(kY);
+  SetRing(State::kPrepare, {kA, kX});
+  Machine& writer = machines_[kA];
+  std::vector<RequestId> writes;
+  for (const std::string& key : {Key(1), Key(2)}) {
+    writes.push_back(*writer.node->BeginWrite({0, key}, {.pw = 2}, now()));
+    writer.store->Write({0, key}, Change::Put("v", kNoExpiry), now().unix_ms);
+    writer.node->writes().Written(writes.back(), writer.store->effect,
+                                  {.id = 1, .writes_several = true}, now());
+  }
+  Settle();
+  SetRing(State::kPrepare, {kB});
+  Settle();
+  for (const RequestId write : writes)
+    EXPECT_EQ(OutcomeOf(write).value().kind, Kind::kAcknowledged);
 }
 
 // The others may not know yet that it leaves.
