@@ -167,19 +167,26 @@ bool ListQuorum::AllOwnersList(Partition partition, std::span<const NodeId> list
 
 // The estimate leaves out the keys of each partition of which no owner has answered.
 uint64_t ListQuorum::EstimateKeys() const {
-  uint64_t keys = 0;
-  uint64_t partitions = 0;
+  std::vector<uint64_t> held(asked_.size());
   uint64_t answered = 0;
   for (Partition i = 0; i < kPartitions; ++i) {
-    const bool has_owner = std::ranges::any_of(
-        asked_, [&](const Asked& asked) { return asked.answer && ring_.Owns(asked.node, i); });
+    bool has_owner = false;
+    for (const NodeId holder : ring_.HoldersOf(i)) {
+      const auto asked = std::ranges::find(asked_, holder, &Asked::node);
+      if (asked == asked_.end() || !asked->answer) continue;
+      ++held[static_cast<size_t>(asked - asked_.begin())];
+      has_owner = true;
+    }
     if (has_owner) ++answered;
   }
+  uint64_t keys = 0;
+  uint64_t partitions = 0;
   for (const bool complete : {true, false}) {
-    for (const Asked& asked : asked_) {
-      if (!asked.answer || asked.answer->complete != complete) continue;
-      keys += asked.answer->database_keys;
-      for (Partition i = 0; i < kPartitions; ++i) partitions += ring_.Owns(asked.node, i) ? 1 : 0;
+    for (size_t i = 0; i < asked_.size(); ++i) {
+      const auto& answer = asked_[i].answer;
+      if (!answer || answer->complete != complete) continue;
+      keys += answer->database_keys;
+      partitions += held[i];
     }
     // Rebuilding nodes may lack keys, so their counts are used only if no complete owner answered.
     if (partitions > 0) break;

@@ -23,16 +23,17 @@ const Seen* SessionContext::Find(const KeyRef& ref) {
   return &entries_[place].seen;
 }
 
-void SessionContext::Learn(const KeyRef& ref, const Seen& seen) {
-  if (Find(ref) != nullptr) {
-    entries_[entries_.front().older].seen.Join(seen);
-    return;
-  }
+// A new entry has seen nothing, so it may pass for that of the empty key.
+[[gnu::flatten]] void SessionContext::Learn(const KeyRef& ref, const Seen& seen) {
   Entry& entry = Take(HashOf(ref));
-  entry.database = ref.database;
-  entry.key = ref.key;
-  entry.seen = seen;
   key_bytes_ += ref.key.size();
+  if (entry.key == ref.key && entry.database == ref.database) {
+    entry.seen.Join(seen);
+  } else {
+    entry.database = ref.database;
+    entry.key = ref.key;
+    entry.seen = seen;
+  }
   while (size() > kMaxKeys || (key_bytes_ > kMaxKeyBytes && size() > 1)) ForgetOldest();
 }
 

@@ -107,8 +107,11 @@ const cluster::ForwardReply& ForwardedCalls::MessageOf(uint64_t sequence, const 
   message_.sequence = sequence;
   message_.reply = reply.bytes;
   message_.writes.assign(writes.begin(), writes.end());
-  if (seen != nullptr || !message_.seen.empty())
-    message_.seen = seen != nullptr ? *seen : cluster::SeenOfKeys();
+  if (seen != nullptr) {
+    message_.seen = *seen;
+  } else if (!message_.seen.empty()) {
+    message_.seen = {};
+  }
   message_.summary = reply.summary;
   return message_;
 }

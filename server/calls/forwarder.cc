@@ -96,7 +96,7 @@ Forwarder::Window Forwarder::OpenWindow(cluster::NodeId to, int64_t length_us,
           .safe_us = now_us + length_us + margin_us};
 }
 
-void Forwarder::JoinLine(Tracked write, int64_t now_us) {
+void Forwarder::JoinLine(Tracked&& write, int64_t now_us) {
   const LineKey key(write.call.options.writes, write.call.to);
   write.line = line_of_.try_emplace(key, write.number).first->second;
   Line& line = lines_[write.line];
@@ -113,7 +113,7 @@ void Forwarder::JoinLine(Tracked write, int64_t now_us) {
   Send(std::move(write), line.window, now_us);
 }
 
-void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
+void Forwarder::Send(Tracked&& tracked, const Window& window, int64_t now_us) {
   const uint64_t sequence = next_sequence_++;
   tracked.window = window;
   tracked.sent_us = now_us;
@@ -124,7 +124,7 @@ void Forwarder::Send(Tracked tracked, const Window& window, int64_t now_us) {
   const bool may_leave = !node_.writes().has_unsent_copies() && behind_copies_.empty();
   const bool is_sent = may_leave && Transmit(sequence, tracked.call, window);
   if (!is_sent) behind_copies_.push_back(sequence);
-  sent_.emplace(sequence, std::move(tracked));
+  sent_.try_emplace(sequence, std::move(tracked));
   in_order_.push_back(sequence);
 }
 

@@ -136,8 +136,8 @@ class Forwarder {
   Call MakeCall(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
                 const CallOptions& options);
   Window OpenWindow(cluster::NodeId to, int64_t length_us, int64_t now_us) const;
-  void JoinLine(Tracked write, int64_t now_us);
-  void Send(Tracked tracked, const Window& window, int64_t now_us);
+  void JoinLine(Tracked&& write, int64_t now_us);
+  void Send(Tracked&& tracked, const Window& window, int64_t now_us);
   bool Transmit(uint64_t sequence, const Call& call, const Window& window);
   void TellSession(const Call& call);
   void SendAgain(Tracked tracked, int64_t now_us);
