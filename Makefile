@@ -206,12 +206,15 @@ compat: server ## real Redis clients, then random requests compared with redis-s
 	@redis-compat/run
 	@redis-compat/run-cluster --death --coordinator-death
 	@redis-compat/run-cluster --option ring-hash md5
-	@redis-compat/run-cluster --nodes 5
+	@redis-compat/run-cluster --nodes 5 --death --coordinator-death
 	@redis-compat/run-cluster --nodes 5 --tag-rule '{*}:*'
 	@redis-compat/run-cluster --only none --growth
 	@redis-compat/run-cluster --outside-home
+	@redis-compat/run-cluster --nodes 5 --outside-home
 	@redis-compat/run-faults
+	@redis-compat/run-faults --nodes 5
 	@redis-compat/run-sentinel
+	@redis-compat/run-sentinel --nodes 5
 	@redis-compat/compare --commands 5000
 	@redis-compat/compare --commands 150 --canary | grep 'SETRANGE canary' > /dev/null
 

@@ -1,13 +1,14 @@
 // BullMQ with its default settings, and a group of ten consumers of a stream, work while the
-// coordinator is killed and while it is cut off. Their connections are spread over the three nodes.
-// The script prints "kill" or "cut" to have run-faults do that, and reads a line when it is mended.
+// coordinator is killed and while it is cut off. Their connections are spread over three nodes.
+// The script prints "kill" or "cut" and a key, to have run-faults do that to the key's coordinator.
+// It reads a line when that is mended.
 
 import { once } from 'node:events';
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { sleep, threeNodes, upTo } from '../lib/steps.mjs';
 
-const faults = ['kill', 'cut', 'kill', 'cut'];
+const faults = ['kill jobs', 'cut jobs', 'kill bull:faults:wait', 'cut bull:faults:wait'];
 const calmMs = 2000;
 const senders = 6;
 const senderPauseMs = 20;
