@@ -438,6 +438,16 @@ void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceReques
   AwaitAll(session);
 }
 
+void ClusterCalls::CountKeys(Session& session, const Command& command, size_t databases,
+                             FanOut::Combiner combiner, Now now) {
+  CallOptions options = OptionsOf(session);
+  options.levels.r = 1;
+  options.levels.pr = 0;
+  fan_out_.CountKeys(Reserve(session, &command), databases, options, std::move(combiner),
+                     driver_.TimeOf(now));
+  AwaitAll(session);
+}
+
 // Whether this replica alone may say which keys exist. As a local read, it then has every
 // acknowledged write. It must also have the client's own writes, in case its lease is being
 // revoked. A follower lists a deleted large collection until its sweep ends.
@@ -580,6 +590,9 @@ void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& messa
   if (const auto* const forward = std::get_if<cluster::Forward>(&message)) {
     forwarded_.On(from, *forward, time);
   } else if (const auto* const reply = std::get_if<cluster::ForwardReply>(&message)) {
+    for (const cluster::WriteRange& range : reply->writes) {
+      if (!replica_.Owns(range.partition)) ++telemetry_.statistics().changes_elsewhere;
+    }
     router_.On(from, *reply, time);
   } else if (const auto* const question = std::get_if<cluster::AwaitWrites>(&message)) {
     coordinator_.dirty_reads().On(from, *question);

@@ -52,6 +52,10 @@ class ClusterCalls final : public Calls {
   // of the command `counted_as`, or not at all if `counted_as` is nullptr.
   void RunBlock(Session& session, const Command& block, Args args, const Command* counted_as,
                 Now now);
+  // Answers `command` with what `combiner` makes of the DBSIZE of each database. It waits no longer
+  // than `dyn-rpc-timeout` for a silent node.
+  void CountKeys(Session& session, const Command& command, size_t databases,
+                 FanOut::Combiner combiner, Now now);
   // Runs CLUSTER VERIFY.
   void Verify(Session& session, bool with_keys, Now now);
   // Delays the session's next request until all its calls are answered. If one of these calls may

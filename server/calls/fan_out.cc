@@ -35,8 +35,8 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
   const Ordering ordering = OrderingOf(command, args);
   const auto step = static_cast<size_t>(command.keys.step);
   const uint64_t id = next_id_++;
-  Gatherer& whole = gatherers_[id] = {place, options.protocol, &command, {}};
-  whole.part_of_key.reserve(args.size() / step);
+  std::vector<size_t> part_of_key;
+  part_of_key.reserve(args.size() / step);
   boost::container::small_vector<Part, 8> parts;
   for (Args rest = args.subspan(1); rest.size() >= step; rest = rest.subspan(step)) {
     const cluster::NodeId node =
@@ -44,9 +44,13 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
     auto part = joins_keys ? std::ranges::find(parts, node, &Part::node) : parts.end();
     if (part == parts.end()) part = parts.insert(part, {node, {args[0]}});
     for (const std::string_view word : rest.first(step)) part->args.push_back(word);
-    whole.part_of_key.push_back(static_cast<size_t>(part - parts.begin()));
+    part_of_key.push_back(static_cast<size_t>(part - parts.begin()));
   }
-  whole.parts = {.replies = std::vector<Reply>(parts.size()), .missing = parts.size()};
+  auto combiner = [&command, protocol = options.protocol,
+                   part_of_key = std::move(part_of_key)](std::span<const Reply> replies) {
+    return GatherReplies(command, replies, protocol, part_of_key);
+  };
+  gatherers_[id] = {place, std::move(combiner), {std::vector<Reply>(parts.size()), parts.size()}};
   for (size_t i = 0; i < parts.size(); ++i) {
     router_.BeginAt(parts[i].node, ForGatherer{id, i}, command,
                     {parts[i].args.data(), parts[i].args.size()}, options, now);
@@ -57,8 +61,7 @@ void FanOut::On(const ForGatherer& part, Reply reply) {
   const auto found = gatherers_.find(part.gatherer);
   if (found == gatherers_.end() || !found->second.parts.Take(part.part, std::move(reply))) return;
   const Gatherer& whole = found->second;
-  Reply gathered =
-      GatherReplies(*whole.command, whole.parts.replies, whole.protocol, whole.part_of_key);
+  Reply gathered = whole.combiner(whole.parts.replies);
   gathered.uncommitted = whole.parts.uncommitted;
   results_.push_back({whole.place, std::move(gathered)});
   gatherers_.erase(found);
@@ -78,6 +81,16 @@ void FanOut::BeginWalk(const Origin& origin, const KeyspaceRequest& request,
           .first->second;
   walk.options.session = nullptr;  // what the client has seen of the keys does not matter
   Go(id, walk.walk.Begin(true), now);
+}
+
+void FanOut::CountKeys(ReplyPlace place, size_t databases, CallOptions options, Combiner combiner,
+                       cluster::Time now) {
+  const uint64_t id = next_id_++;
+  gatherers_[id] = {place, std::move(combiner), {std::vector<Reply>(databases), databases}};
+  for (size_t i = 0; i < databases; ++i) {
+    options.database = static_cast<cluster::Database>(i);
+    BeginWalk(ForGatherer{id, i}, {.kind = WalkKind::kDbSize}, options, /*random=*/0, now);
+  }
 }
 
 void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {

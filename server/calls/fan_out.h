@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,9 @@ struct UnwrittenKey {
 
 class FanOut {
  public:
+  // Makes one reply of the replies of all parts.
+  using Combiner = std::function<Reply(std::span<const Reply>)>;
+
   // All references must outlive this object.
   FanOut(cluster::Node& node, const Executor& executor, Router& router, CallResults& results)
       : node_(node), executor_(executor), router_(router), results_(results) {}
@@ -33,6 +38,9 @@ class FanOut {
   // Begins a command on the whole keyspace. `random` decides where RANDOMKEY looks for a key.
   void BeginWalk(const Origin& origin, const KeyspaceRequest& request, const CallOptions& options,
                  uint64_t random, cluster::Time now, std::vector<UnwrittenKey> unwritten = {});
+  // Begins DBSIZE in each of the first `databases`.
+  void CountKeys(ReplyPlace place, size_t databases, CallOptions options, Combiner combiner,
+                 cluster::Time now);
   void Forget(const cluster::SessionContext& session);
   bool has_walks() const { return !walks_.empty(); }
 
@@ -52,10 +60,8 @@ class FanOut {
   };
   struct Gatherer {
     ReplyPlace place;
-    resp::Protocol protocol;
-    const Command* command;
+    Combiner combiner;
     Parts parts;
-    std::vector<size_t> part_of_key{};
   };
   struct Walk {
     Origin origin;

@@ -42,7 +42,7 @@ void AddSnapshotFields(Context& info) {
   text.AddZeros({"async_loading", "current_cow_peak", "current_cow_size", "current_cow_size_age"});
   text.Add("current_fork_perc", "0.00");
   text.AddZeros({"current_save_keys_processed", "current_save_keys_total"});
-  text.Add("rdb_changes_since_last_save", state.data_changes_since_flush);
+  text.Add("rdb_changes_since_last_save", info.parts.saves.ChangesSinceSave());
   text.Add("rdb_bgsave_in_progress", is_saving ? 1 : 0);
   text.Add("rdb_last_save_time", info.parts.saves.last_save_unix_ms() / 1000);
   text.Add("rdb_last_bgsave_status", exporter.save_error().empty() ? info.flush_status() : "err");

@@ -12,6 +12,7 @@
 #include "server/calls/cluster_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
+#include "server/commands/info_keyspace.h"
 #include "server/commands/info_persistence.h"
 #include "server/config/config.h"
 #include "server/core/block_runner.h"
@@ -322,13 +323,8 @@ void AddCluster(InfoContext& info) {
 }
 
 void AddKeyspace(InfoContext& info) {
-  info.text.Section("Keyspace");
-  for (int db = 0; db < info.parts.config.databases; ++db) {
-    const auto& counts = info.parts.replica.counts(static_cast<cluster::Database>(db));
-    if (counts.keys == 0 && counts.expires == 0) continue;
-    info.text.Add("db" + std::to_string(db), "keys=" + std::to_string(counts.keys) + ",expires=" +
-                                                 std::to_string(counts.expires) + ",avg_ttl=0");
-  }
+  AddKeyspaceInfo(info.parts.replica, static_cast<size_t>(info.parts.config.databases), {},
+                  info.text);
 }
 
 void AddStorage(InfoContext& info) {

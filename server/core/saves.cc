@@ -13,13 +13,30 @@ int64_t Saves::last_save_unix_ms() const {
   return std::max(saved_unix_ms_, engine_.persistence().last_flush_unix_ms);
 }
 
+uint64_t Saves::ChangesSinceSave() const {
+  const storage::Persistence state = engine_.persistence();
+  return state.data_changes_since_flush +
+         (state.flushes == flushes_ ? statistics_.changes_elsewhere : 0);
+}
+
+void Saves::Inspect() {
+  const uint64_t flushes = engine_.persistence().flushes;
+  if (std::exchange(flushes_, flushes) != flushes) statistics_.changes_elsewhere = 0;
+}
+
+void Saves::NoteSaved(Now now) {
+  saved_unix_ms_ = now.unix_ms();
+  flushes_ = engine_.persistence().flushes;
+  statistics_.changes_elsewhere = 0;
+}
+
 // With nothing to flush, LASTSAVE still advances at once, because backup scripts wait for that.
 void Saves::StartFlush(Now now) {
   const storage::Persistence state = engine_.persistence();
   const bool has_changes =
       state.dirty_keys > 0 || state.changes_since_flush > 0 || member_.HasUncommitted();
   if (config_.memory_only() || !has_changes) {
-    saved_unix_ms_ = now.unix_ms();
+    NoteSaved(now);
   } else {
     engine_.StartFlush();
   }
@@ -35,7 +52,7 @@ void Saves::EndTurn(const storage::Error* failure, Now now) {
   const storage::Result<void> saved =
       failure == nullptr ? engine_.Flush() : std::unexpected(*failure);
   if (saved) {
-    saved_unix_ms_ = now.unix_ms();
+    NoteSaved(now);
   } else {
     LogWarning("SAVE failed: " + saved.error().message);
   }

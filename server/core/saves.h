@@ -29,6 +29,8 @@ class Saves {
 
   // Returns the time of the last completed save or flush, for LASTSAVE.
   int64_t last_save_unix_ms() const;
+  // Each write of a client of this node counts, whichever nodes own its key.
+  uint64_t ChangesSinceSave() const;
   // BGSAVE: starts a background flush that includes this turn's commit.
   void StartFlush(Now now);
   // SAVE: makes the session wait for a flush at the end of the turn, since only committed changes
@@ -37,8 +39,10 @@ class Saves {
   // Runs the flush that sessions wait for, and answers them. `failure` is the error of the turn's
   // commit, or nullptr if it succeeded.
   void EndTurn(const storage::Error* failure, Now now);
+  void Inspect();
 
  private:
+  void NoteSaved(Now now);
   void Finish(Session& session, AfterSave then, const storage::Result<void>& saved, Now now);
 
   const Config& config_;
@@ -50,6 +54,7 @@ class Saves {
   Exporter& exporter_;
   int64_t started_unix_ms_;
   int64_t saved_unix_ms_;  // the time of the last save, even one with nothing to flush
+  uint64_t flushes_ = 0;   // those of the engine that this object has seen
   bool is_awaited_ = false;
 };
 

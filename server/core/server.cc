@@ -270,6 +270,7 @@ void Server::Tick(Now now) {
   key_news_.Inspect(now);
   sentinel_.Inspect(now);
   oversight_.Inspect(now);
+  saves_.Inspect();
 }
 
 int64_t Server::NextDeadline() const {

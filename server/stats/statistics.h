@@ -49,6 +49,8 @@ struct Statistics {
   uint64_t commits = 0;  // turns that made writes durable
   uint64_t commit_failures = 0;
   int64_t commit_microseconds = 0;
+  // The writes of keys that this node does not own, which it has passed on since its last flush.
+  uint64_t changes_elsewhere = 0;
   std::vector<CommandStatistics> commands;  // by IndexOf(command)
   // By error code. Scripts can invent codes, so beyond kMaxErrorCodes only kAlarmingErrors count.
   std::map<std::string, uint64_t, std::less<>> errors;
