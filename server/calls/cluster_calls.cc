@@ -67,6 +67,11 @@ bool CanOverlap(const Session& session, const Command& command, Args args) {
          !session.transaction.is_open && !session.updating.Has(UpdatingKeys::kKeysOfScript);
 }
 
+// A forwarded command cannot both name a user and follow another.
+bool CanJoinChain(const Session& session, const Command& command) {
+  return command.program != Program::kNone && session.user->MayDoAll();
+}
+
 CallOptions OptionsOf(Session& session) {
   return {.database = session.database,
           .protocol = session.protocol,
@@ -238,11 +243,14 @@ bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& comm
 // Returns whether a write may be forwarded while the client's earlier writes of its keys are under
 // way. It may if all of them go to the same coordinator, which keeps their order. A refused
 // decision among such writes cannot be tried again (MayRetry). So writes overlap with a decision
-// only while no recent decision was refused (are_calm).
+// only while no recent decision was refused (are_calm). A script follows only in a chain.
 bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& command, Args args) {
-  if (!CanOverlap(session, command, args)) return false;
+  const bool can_join_chain = CanJoinChain(session, command);
+  if (!can_join_chain && !CanOverlap(session, command, args)) return false;
   KeyIndexesOf(command, args, key_indexes_);
   const Router::Route route = router_.RouteOf(command, args, key_indexes_, OptionsOf(session));
+  if (can_join_chain)
+    return router_.MayExtendChain({session.id, session.replies.last_id() + 1}, route);
   if (!route.keeps_order) return false;
   const bool is_calm = router_.attempts().are_calm();
   if (route.kind == Router::Route::Kind::kDecision && !is_calm) return false;
@@ -336,7 +344,10 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
           ? router_.OwnerWithIndex(command, {session.database, args[key_indexes_[0]]})
           : cluster::kNoNode;
   if (detour != cluster::kNoNode) route.node = detour;
-  options.follows = route.keeps_order && !session.updating.empty() &&
+  const bool can_join_chain = CanJoinChain(session, command);
+  if (can_join_chain && session.replies.awaited() == 1) router_.BeginChain(place, route);
+  options.follows = !session.updating.empty() &&
+                    (can_join_chain ? router_.MayExtendChain(place, route) : route.keeps_order) &&
                     std::ranges::any_of(key_indexes_, [&](size_t index) {
                       return session.updating.Has(UpdatingKeys::HashOf(args[index]));
                     });
@@ -361,7 +372,7 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
   }
   if (only_reads) NoteReadsElsewhere(session, args);
-  if (is_update) NoteUpdate(session, call, args, route, options.follows);
+  if (is_update) NoteUpdate(session, call, args, route, options.follows && !can_join_chain);
   const bool is_ordered =
       detour != cluster::kNoNode || ReadsByPattern(command, args) ||
       (route.kind == Router::Route::Kind::kSpans && command.program != Program::kNone) ||

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "server/calls/script_chain.h"
 #include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/execute/stored_args.h"
@@ -26,6 +27,8 @@ void AddTo(OperationRequest& request, std::span<const StoredKey> keys) {
 constexpr int kMostRounds = 10;
 constexpr std::string_view kAsksForEver =
     "ERR the script uses other keys each time it runs; in a cluster it has to declare them";
+constexpr Failure kOvertakes = {
+    "TRYAGAIN the script before this one has not run yet; nothing was done", Status::kRetry};
 
 }  // namespace
 
@@ -267,13 +270,18 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
   while (!ready_.empty()) {
     CoordinatedCall& call = calls_.at(ready_.front());
     ready_.pop_front();
+    const auto* const peer = std::get_if<ForPeer>(&call.result.origin);
+    if (peer != nullptr && FollowsInChain(*call.command, call.options) &&
+        last_blocks_[peer->gateway] + 1 != peer->sequence) {
+      Advance(call, call.Fail(ErrorReply(kOvertakes)), now);
+      continue;
+    }
     if (const auto next = writes_.CheckBeforeRun(call, now)) {
       Advance(call, *next, now);
       continue;
     }
     call.Enter(CallStage::kBlockRuns);
     if (calls_.running_block() == nullptr) calls_.SetRunningBlock(&call);
-    const auto* const peer = std::get_if<ForPeer>(&call.result.origin);
     return Block{.id = call.id,
                  .command = call.command,
                  .args = call.args,
@@ -306,6 +314,8 @@ std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply,
       std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
                           [&](size_t key) { return terms_.IsLogged(call, key); });
   const bool is_over = is_logged || call.command->HasFlag(kReadOnly);
+  if (const auto* const peer = std::get_if<ForPeer>(&origin); peer != nullptr && is_logged)
+    last_blocks_[peer->gateway] = peer->sequence;
   Advance(call, next, now);
   return is_over ? std::optional(origin) : std::nullopt;
 }

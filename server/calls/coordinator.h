@@ -12,6 +12,7 @@
 #pragma once
 
 #include <algorithm>
+#include <boost/container/flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -163,6 +164,8 @@ class Coordinator {
   PendingWrites pending_{node_.ring()};
   std::deque<CallId> ready_;             // the atomic blocks that are in the stage kBlockIsReady
   std::pair<CallId, Begun> last_run_{};  // the last call that has run and waits for its writes
+  // For each gateway, the sequence number of its latest block that has run (script_chain.h).
+  boost::container::flat_map<cluster::NodeId, uint64_t> last_blocks_;
 
   // Each of the following members refers only to members that are declared before it.
   DirtyReads dirty_{node_, store_.vnodes(), results_};

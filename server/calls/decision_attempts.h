@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "server/calls/call_options.h"
@@ -26,10 +27,16 @@ class DecisionAttempts {
     CallOptions options;
     int64_t until_us = 0;  // a refusal from this time on is final, and goes to the client
     bool was_refused = false;
+    // Of a script that follows in a chain (script_chain.h): the chain's first decision, and the
+    // time that the script gets for attempts once all earlier ones have ended.
+    uint64_t first_of_chain = 0;
+    int64_t patience_us = 0;
   };
 
   uint64_t Add(const Origin& client, const Command& command, Args args, const CallOptions& options,
                int64_t until_us);
+  void JoinChain(uint64_t id, uint64_t first, int64_t now_us);
+  uint64_t next_id() const { return next_id_; }
   // Returns the decision, or nullptr if it has ended or its client is gone. The pointer is valid
   // until the next Add.
   const Decision* Find(uint64_t id) const;
@@ -58,8 +65,11 @@ class DecisionAttempts {
  private:
   static constexpr uint64_t kCalmAfter = 16;
 
+  void ResumeChains(int64_t now_us);
+
   boost::unordered_flat_map<uint64_t, Decision> decisions_;
   std::deque<std::pair<int64_t, uint64_t>> due_;
+  std::set<uint64_t> behind_;  // refused, and waiting for the earlier scripts of their chains
   uint64_t next_id_ = 1;
   size_t refused_ = 0;  // how many of `decisions_` have been refused
   uint64_t taken_in_a_row_ = 0;

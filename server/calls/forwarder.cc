@@ -5,6 +5,7 @@
 
 #include "cluster/members/work_notice.h"
 #include "server/calls/remembered_replies.h"
+#include "server/calls/script_chain.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
 #include "storage/mutation.h"
@@ -238,8 +239,10 @@ void Forwarder::LeaveLine(uint64_t id, int64_t now_us) {
   }
   for (Tracked& write : waiting) {
     const cluster::NodeId to = write.call.to;
-    // A pop for a client that is gone would take an item that nobody gets.
-    const bool is_in_vain = !line.key && write.call.command->HasFlag(kBlocking);
+    // A pop for a client that is gone would take an item that nobody gets. A script of a chain has
+    // missed its sequence number.
+    const bool is_in_vain = (!line.key && write.call.command->HasFlag(kBlocking)) ||
+                            FollowsInChain(*write.call.command, write.call.options);
     if (is_in_vain || !node_.peers().health().IsLinked(to) || IsSilent(to, now_us)) {
       lost_.push_back({std::move(write.call), UnsentReply()});
       continue;

@@ -94,6 +94,7 @@ class Forwarder {
   bool Awaits(cluster::NodeId coordinator) const;
   // Calls are numbered in the order of Forward.
   uint64_t next_number() const { return next_number_; }
+  uint64_t next_sequence() const { return next_sequence_; }
   bool HasCallBefore(uint64_t number) const;
 
  private:

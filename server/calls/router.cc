@@ -124,7 +124,20 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
 
 Coordinator::Begun Router::BeginDecision(const Origin& client, const Command& command, Args args,
                                          const CallOptions& options, cluster::Time now) {
-  return Attempt(Keep(client, command, args, options, now), command, args, options, now);
+  const uint64_t decision = Keep(client, command, args, options, now);
+  if (FollowsInChain(command, options)) {
+    chain_.Extend();
+    attempts_.JoinChain(decision, chain_.first_decision(), now.monotonic_us);
+  }
+  return Attempt(decision, command, args, options, now);
+}
+
+// A chain ends with its first reply, so that it fits into one window of the Forwarder.
+bool Router::MayExtendChain(ReplyPlace place, const Route& route) const {
+  return route.kind == Route::Kind::kDecision && route.node != cluster_.self &&
+         chain_.IsNext(NumbersOf(place, route)) &&
+         attempts_.Find(chain_.first_decision()) != nullptr && attempts_.are_calm() &&
+         !node_.peers().status().has_release_03();
 }
 
 void Router::BeginLater(const Origin& client, const Command& command, Args args,

@@ -17,6 +17,7 @@
 #include "server/calls/decision_attempts.h"
 #include "server/calls/forwarder.h"
 #include "server/calls/long_replies.h"
+#include "server/calls/script_chain.h"
 #include "server/execute/stored_args.h"
 #include "server/peers/node_driver.h"
 
@@ -72,6 +73,10 @@ class Router {
                const cluster::SeenOfKeys* seen = nullptr);
   Coordinator::Begun BeginDecision(const Origin& client, const Command& command, Args args,
                                    const CallOptions& options, cluster::Time now);
+  // Call before the BeginDecision of a script whose client has no other call under way. While
+  // MayExtendChain, that client's next scripts may then begin with `follows` (script_chain.h).
+  void BeginChain(ReplyPlace place, const Route& route) { chain_.Begin(NumbersOf(place, route)); }
+  bool MayExtendChain(ReplyPlace place, const Route& route) const;
   // As BeginDecision, for a command whose keys may have other stored names by now.
   void BeginLater(const Origin& client, const Command& command, Args args,
                   const CallOptions& options, cluster::Time now);
@@ -119,6 +124,9 @@ class Router {
   void AttemptKept(uint64_t id, cluster::Time now);
   uint64_t Keep(const Origin& client, const Command& command, Args args, const CallOptions& options,
                 cluster::Time now);
+  ScriptChain::Numbers NumbersOf(ReplyPlace place, const Route& route) const {
+    return {place, route.node, attempts_.next_id(), forwarder_.next_sequence()};
+  }
   bool HasSeveralTeams(Args args, std::span<const size_t> keys) const;
   std::string_view WhyNotSend(Args args) const;
   void Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
@@ -134,6 +142,7 @@ class Router {
   Forwarder forwarder_;
   LongReplyReceiver long_receiver_;
   DecisionAttempts attempts_;
+  ScriptChain chain_;
   std::vector<uint64_t> spanning_;
   Hops hops_;
   StoredArgs stored_{cluster_.tagging};

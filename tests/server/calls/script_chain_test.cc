@@ -1,0 +1,140 @@
+// A pipeline of scripts at a node that does not coordinate their keys.
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "server/calls/cluster_calls.h"
+#include "tests/random.h"
+#include "tests/server/cluster_tester.h"
+
+namespace cartwheel::server::script_chain_test {
+namespace {
+
+constexpr int64_t kMs = 1000;
+
+// Each script adds to one list, and returns its length. So the replies show the order.
+class Chains : public testing::TestWithParam<size_t> {
+ protected:
+  Chains() { CalmDown(); }
+
+  void CalmDown() {
+    nodes_.Advance(500 * kMs);
+    for (int i = 0; i < 20; ++i) nodes_.Run(gateway_, "EVAL \"redis.call('del', 'q')\" 1 q");
+  }
+  static std::string Text(std::string_view before = "") {
+    return fmt::format("{} return redis.call('rpush', KEYS[1], 'x')", before);
+  }
+  static std::string Scripts(int count, std::string_view before = "") {
+    std::string lines;
+    for (int i = 0; i < count; ++i) lines += fmt::format("EVAL \"{}\" 1 q\r\n", Text(before));
+    return lines;
+  }
+  // Only the gateway knows it, so the coordinator refuses it once.
+  std::string UnknownScript() {
+    const auto script = parts().blocks.MakeEngine().Load(Text(fmt::format("local v{}", ++texts_)));
+    return fmt::format("EVALSHA {} 1 q\r\n", (*script)->sha());
+  }
+  static std::string SpanningScript() {
+    return Scripts(1, "for i = 1, 8 do redis.call('set', 'other' .. i, i) end");
+  }
+  const Parts& parts() { return nodes_.at(gateway_).server().parts(); }
+  // Returns how many commands have left at once.
+  uint64_t Send(const std::string& lines) {
+    const uint64_t before = parts().cluster_calls->hops().passed_on;
+    nodes_.at(gateway_).Receive("c", lines);
+    return parts().cluster_calls->hops().passed_on - before;
+  }
+  void ExpectInOrder(int count) {
+    std::string wanted;
+    for (int i = 1; i <= count; ++i) wanted += fmt::format(":{}\r\n", i);
+    std::string replies;
+    for (int i = 0; i < 1000 && replies.size() < wanted.size(); ++i) {
+      nodes_.Advance(2 * kMs);
+      replies += nodes_.at(gateway_).Take("c");
+    }
+    EXPECT_EQ(replies, wanted);
+    EXPECT_EQ(nodes_.Run(gateway_, "LLEN q"), fmt::format("(integer) {}", count));
+  }
+
+  ClusterTester nodes_{GetParam()};
+  size_t coordinator_ = nodes_.NodesFor("q").front();
+  size_t gateway_ = nodes_.NodesFor("q").back();
+  int texts_ = 0;
+};
+
+INSTANTIATE_TEST_SUITE_P(OfNodes, Chains, testing::Values(3, 5));
+
+TEST_P(Chains, ScriptsOnOneKeyLeaveTogether) {
+  EXPECT_EQ(Send(Scripts(100)), 32U);
+  ExpectInOrder(100);
+}
+
+TEST_P(Chains, NoScriptOvertakesOneThatIsRefusedOrSpans) {
+  EXPECT_EQ(Send(Scripts(2) + UnknownScript() + Scripts(3)), 6U);
+  ExpectInOrder(6);
+  CalmDown();
+  EXPECT_EQ(Send(Scripts(2) + SpanningScript() + Scripts(3)), 6U);
+  ExpectInOrder(6);
+}
+
+TEST_P(Chains, ScriptsThatComeTooLateRunOnceAndInOrder) {
+  nodes_.Stall(coordinator_);
+  EXPECT_EQ(Send(Scripts(5)), 5U);
+  nodes_.Advance(255 * kMs);
+  nodes_.Resume(coordinator_);
+  ExpectInOrder(5);
+}
+
+TEST_P(Chains, ScriptsAtALostCoordinatorAreUncertainAndDoNotRunAgain) {
+  nodes_.Freeze(coordinator_);
+  EXPECT_EQ(Send(Scripts(5)), 5U);
+  nodes_.Settle();
+  nodes_.CutOff(coordinator_);
+  nodes_.Advance(2000 * kMs);
+  const std::vector<resp::Reply> replies = nodes_.at(gateway_).TakeReplies("c");
+  EXPECT_EQ(replies.size(), 5U);
+  for (const resp::Reply& reply : replies)
+    EXPECT_THAT(reply.text, testing::StartsWith("UNCERTAIN"));
+  Send(Scripts(5));
+  ExpectInOrder(5);
+}
+
+TEST_P(Chains, NothingStaysOfAClientThatLeaves) {
+  EXPECT_EQ(Send(UnknownScript() + Scripts(3)), 4U);
+  nodes_.Settle();
+  nodes_.at(gateway_).Disconnect("c");
+  CalmDown();
+  EXPECT_EQ(Send(Scripts(4)), 4U);
+  ExpectInOrder(4);
+}
+
+TEST_P(Chains, TheScriptsOfAUserWithLimitsKeepTheirOrderToo) {
+  EXPECT_EQ(nodes_.Run(gateway_, "ACL SETUSER app on >secret ~q +@all"), "OK");
+  EXPECT_EQ(nodes_.Run(gateway_, "c", "AUTH app secret"), "OK");
+  Send(Scripts(1) + UnknownScript() + Scripts(3));
+  ExpectInOrder(5);
+}
+
+TEST_P(Chains, RandomPipelinesKeepTheirOrderBesideAnotherClient) {
+  Random random(1);
+  for (int round = 0; round < 20; ++round) {
+    for (int i = 0; i < 30; ++i) {
+      const uint64_t kind = random.Below(20);
+      Send(kind == 0   ? UnknownScript()
+           : kind == 1 ? SpanningScript()
+           : kind == 2 ? "RPUSH q x\r\n"
+                       : Scripts(1));
+      if (random.Percent(15))
+        nodes_.at(gateway_).Receive("other", "EVAL \"redis.call('incr', KEYS[1])\" 1 {q}n\r\n");
+      if (random.Percent(25)) nodes_.Hop();
+    }
+    ExpectInOrder(30);
+    CalmDown();
+  }
+}
+
+}  // namespace
+}  // namespace cartwheel::server::script_chain_test
