@@ -14,6 +14,7 @@ test_of() {
     prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
       reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
     keeps-borrowed) echo server Borrowing ;;
+    log-fences-no-0.3) echo server BesideRelease03 ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
@@ -35,7 +36,6 @@ look_in_seeds() {  # a mutation, and the options
   local mutation=$1 runs run options
   shift
   case $mutation in
-    log-fences-no-0.3) runs=('--order --nodes 3 --seeds 600') ;;
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;

@@ -85,6 +85,17 @@ TEST_F(BesideRelease03, ItsTermsAndThoseOfTheLogFenceEachOther) {
   EXPECT_EQ(Probe(1, of_log + 100), Refusal::kLaterTerm);
 }
 
+TEST_F(BesideRelease03, TheLogFencesItInAPartitionWithoutADecisionToo) {
+  nodes_.Run(0, "SET k a NX");
+  const Term its = AskFor(1, cluster::kNoTerm).promised + 100;
+  EXPECT_EQ(AskFor(1, its).refusal, Refusal::kNone);
+  nodes_.CutOff(kOld);
+  nodes_.Advance(100'000);
+  nodes_.Run(0, "SET other a NX");
+  EXPECT_EQ(nodes_.Run(0, "SET third a NX"), "OK");
+  EXPECT_EQ(Probe(1, its), Refusal::kLaterTerm);
+}
+
 TEST_F(BesideRelease03, AnEntryThatWasNotChosenBeforeItsTermNeverIs) {
   nodes_.Run(0, "SET k a NX");
   nodes_.at(0).Exchange("unlucky", "SET k late XX\r\n");
