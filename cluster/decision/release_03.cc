@@ -65,14 +65,6 @@ bool Release03::LacksEarlier(const Replicate& copy, Partition partition) {
   return copy.after && !store_.vnodes().HasReceivedInTurn(partition, *copy.after);
 }
 
-bool Release03::AreAhead(std::span<const Message> messages) const {
-  return std::ranges::any_of(messages, [this](const Message& each) {
-    const auto* const copy = std::get_if<Replicate>(&each);
-    return copy != nullptr && copy->term != kNoTerm &&
-           copy->epoch > ring_.EpochOf(PartitionOfKey(copy->ref.key));
-  });
-}
-
 Refusal Release03::WhyNotBlock(std::span<const Message> messages) {
   Refusal worst = Refusal::kNone;
   std::set<Dot> brought;

@@ -40,9 +40,6 @@ class Release03 {
   // Whether the copy builds on an earlier decision (Replicate::after) that this replica lacks.
   bool LacksEarlier(const Replicate& copy, Partition partition);
 
-  // `messages` holds the copies of an atomic block, which came as one message. Returns whether one
-  // of the copies belongs to a decision and has an epoch that this node does not know yet.
-  bool AreAhead(std::span<const Message> messages) const;
   // Returns why this replica refuses all copies of decisions in the block `messages`, or kNone.
   Refusal WhyNotBlock(std::span<const Message> messages);
   // Returns the refusal to send for one copy of a block, where `of_block` is the result of

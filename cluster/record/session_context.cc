@@ -23,7 +23,7 @@ const Seen* SessionContext::Find(const KeyRef& ref) {
   return &entries_[place].seen;
 }
 
-// A new entry has seen nothing, so it may pass for that of the empty key.
+// A new entry has the empty key and an empty `seen`. So joining is right for the empty key too.
 [[gnu::flatten]] void SessionContext::Learn(const KeyRef& ref, const Seen& seen) {
   Entry& entry = Take(HashOf(ref));
   key_bytes_ += ref.key.size();

@@ -68,8 +68,8 @@ struct Forward {
   // For a script, the ACL user with whose rights it runs. It is empty if that user may do
   // everything.
   std::optional<std::string_view> user{};
-  // Whether the same client has an earlier write of the key under way, which has to run first. It
-  // is never set together with `user`.
+  // Whether an earlier command of the same client has to run first: a write of the key, or the
+  // script before this one in its chain. It is never set together with `user`.
   bool follows = false;
   // The time that the versions of a plain SET get. With it the gateway can retract these versions
   // (record/retraction.h). It is never set together with `user`, and not sent to release 0.3.
