@@ -14,13 +14,16 @@ namespace cartwheel::server {
 void DirtyReads::NoteLocal(const cluster::KeyRef& ref, cluster::Partition partition,
                            const cluster::Levels& levels, Writers& writers) {
   if (levels.r == 1 || IsPlanted(Mutation::kAnswersDirtyReads)) return;
+  const bool may_be_writing = node_.writes().MayHaveAnyOf(partition);
+  if (!may_be_writing && vnodes_.LastReceiptOf(partition) == found_clean_[partition]) return;
   const cluster::NodeId writer = node_.routing().CoordinatorOf(ref);
-  if (writer == node_.self()) {
-    if (!node_.writes().MayHaveAnyOf(partition)) return;
-    vnodes_.CountReceipt(partition);
+  const bool is_own = writer == node_.self();
+  if (is_own && may_be_writing) vnodes_.CountReceipt(partition);
+  if (is_own ? !may_be_writing : vnodes_.LastReceiptOf(partition) <= writers_[writer].clean) {
+    found_clean_[partition] = vnodes_.LastReceiptOf(partition);
+    return;
   }
-  if (vnodes_.LastReceiptOf(partition) > writers_[writer].clean &&
-      !node_.peers().status().IsOfRelease03(writer) && std::ranges::count(writers, writer) == 0)
+  if (!node_.peers().status().IsOfRelease03(writer) && std::ranges::count(writers, writer) == 0)
     writers.push_back(writer);
 }
 

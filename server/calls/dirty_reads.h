@@ -7,6 +7,7 @@
 // CRAQ is the model (Terrace and Freedman, "Object Storage on CRAQ", 2009).
 #pragma once
 
+#include <array>
 #include <boost/container/flat_map.hpp>
 #include <cstdint>
 #include <vector>
@@ -73,6 +74,8 @@ class DirtyReads {
   cluster::Vnodes& vnodes_;
   CallResults& results_;
   boost::container::flat_map<cluster::NodeId, Writer> writers_;
+  // Each partition's last receipt when a read found it clean. It spares the search for the writer.
+  std::array<uint64_t, cluster::kPartitions> found_clean_{};
   std::vector<Delayed> delayed_;     // the oldest first
   std::vector<Question> questions_;  // those that this node has to answer, the oldest first
   bool must_ask_ = false;
