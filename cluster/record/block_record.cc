@@ -1,5 +1,6 @@
 #include "cluster/record/block_record.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -11,6 +12,8 @@
 
 namespace cartwheel::cluster {
 namespace {
+
+constexpr std::string_view kBeforePattern = "}*";
 
 // Returns the smallest number whose digits are a hash tag in the partition. The key's own tag would
 // not do: a key without a tag may contain '}'.
@@ -53,6 +56,19 @@ std::optional<BlockRecordName> BlockRecordName::Decode(std::string_view name) {
   const bool is_known = decoded.kind == Kind::kIntent || decoded.kind == Kind::kOutcome;
   if (!in.ok() || !is_known || decoded.ref.database >= kMaxDatabases) return std::nullopt;
   return decoded;
+}
+
+std::string PatternKey(Partition partition, std::string_view pattern) {
+  std::string key(kBlockRecordPrefix);
+  key.append(TagIn(partition)).append(kBeforePattern).append(pattern);
+  return key;
+}
+
+std::optional<std::string_view> PatternIn(std::string_view key) {
+  if (!IsBlockRecord(key)) return std::nullopt;
+  key.remove_prefix(std::min(key.find('}'), key.size()));
+  if (!key.starts_with(kBeforePattern)) return std::nullopt;
+  return key.substr(kBeforePattern.size());
 }
 
 }  // namespace cartwheel::cluster

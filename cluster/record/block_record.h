@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "cluster/base/slot.h"
 #include "cluster/record/value.h"
 
 namespace cartwheel::cluster {
@@ -40,6 +41,15 @@ struct BlockRecordName {
   static std::optional<BlockRecordName> Decode(std::string_view name);
   bool operator==(const BlockRecordName&) const = default;
 };
+
+// A pattern key stands for all keys of its database that match a pattern, whether they exist or
+// not. A block holds one at each team while it lists keys. It has no record, but can have an
+// intent:
+//
+//   kBlockRecordPrefix, a hash tag in the partition, "}*", the pattern
+std::string PatternKey(Partition partition, std::string_view pattern);
+// Returns nullopt if `key` is no pattern key.
+std::optional<std::string_view> PatternIn(std::string_view key);
 
 // What an owner knows of the intents on a key. The greater value says more.
 enum class IntentState : uint8_t {

@@ -1,8 +1,11 @@
 #include "server/calls/holds.h"
 
+#include <algorithm>
 #include <variant>
 
+#include "cluster/base/stored_name.h"
 #include "server/peers/cluster_errors.h"
+#include "server/text/text.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -27,34 +30,82 @@ BlockAge AgeOf(CoordinatedCall& call, cluster::Time now) {
   return {.unix_us = (call.met_block_ms + 1) * 1000};
 }
 
+bool Covers(const cluster::KeyRef& pattern_key, const cluster::KeyRef& ref) {
+  if (ref.database != pattern_key.database || cluster::IsBlockRecord(ref.key)) return false;
+  const std::string_view pattern = *cluster::PatternIn(pattern_key.key);
+  return pattern == "*" || GlobMatch(pattern, cluster::ClientNameOf(ref.key));
+}
+
 }  // namespace
 
 bool Holds::Take(const cluster::KeyRef& ref, const Holder& holder) {
   const auto [at, is_new] = held_.try_emplace(StoredKey(ref.database, ref.key), holder);
   storage::Check(at->second.branch == holder.branch, "a key has one holder");
+  if (cluster::PatternIn(ref.key)) pattern_keys_.insert(at->first);
   return is_new;
 }
 
 void Holds::Release(const cluster::KeyRef& ref, BranchId branch) {
   const auto found = held_.find(ref);
-  if (found == held_.end() || found->second.branch != branch) return;
-  held_.erase(found);
-  ++releases_;
+  if (found != held_.end() && found->second.branch == branch) Erase(found);
 }
 
 void Holds::Break(const cluster::KeyRef& ref) {
   const auto found = held_.find(ref);
   if (found == held_.end()) return;
   if (!IsPlanted(Mutation::kPreparesWithoutHold)) broken_.push_back(found->second.branch);
-  held_.erase(found);
+  Erase(found);
+}
+
+void Holds::Erase(KeyMap<Holder>::iterator held) {
+  pattern_keys_.erase(held->first);
+  held_.erase(held);
   ++releases_;
+}
+
+bool Holds::MeetsBlock(const cluster::KeyRef& ref) const {
+  return held_.contains(ref) || records_.IntentOn(ref) != IntentState::kNone ||
+         std::ranges::any_of(pattern_keys_,
+                             [&](const auto& key) { return Covers(RefOf(key), ref); });
+}
+
+// Returns the keys of other blocks that cover a key of the call, or that such a key covers.
+std::vector<StoredKey> Holds::OverlappingKeys(const CoordinatedCall& call) const {
+  std::vector<StoredKey> keys;
+  for (const StoredKey& pattern_key : pattern_keys_) {
+    const cluster::KeyRef pattern = RefOf(pattern_key);
+    const uint64_t block = held_.at(pattern_key).branch.block;
+    const auto is_covered = [&](const cluster::KeyRef& ref) { return Covers(pattern, ref); };
+    if (call.step == nullptr || call.step->branch.block != block) {
+      if (std::ranges::any_of(call.request.keys, is_covered)) keys.push_back(pattern_key);
+    } else if (std::ranges::count(call.request.keys, pattern) > 0) {
+      AddCoveredKeys(pattern, block, keys);
+    }
+  }
+  return keys;
+}
+
+// Adds the covered keys that have an intent, or another holder than `block`.
+void Holds::AddCoveredKeys(const cluster::KeyRef& pattern_key, uint64_t block,
+                           std::vector<StoredKey>& keys) const {
+  for (const auto& [key, holder] : held_) {
+    if (holder.branch.block != block && Covers(pattern_key, RefOf(key))) keys.push_back(key);
+  }
+  for (const auto& [name, record] : records_.all()) {
+    const cluster::KeyRef& ref = record.name.ref;
+    if (records_.IntentOn(ref) != IntentState::kNone && Covers(pattern_key, ref))
+      keys.emplace_back(ref.database, ref.key);
+  }
 }
 
 // A holder of the same age is an earlier attempt of the same block.
 std::optional<CallStage> Holds::CheckKeys(CoordinatedCall& call, cluster::Time now) {
   if (!HeedsBlocks(call)) return std::nullopt;
+  const std::vector<cluster::KeyRef>& own = call.request.keys;
+  const std::vector<StoredKey> overlapping = OverlappingKeys(call);
   std::vector<cluster::KeyRef> of_younger;
-  for (const cluster::KeyRef& ref : call.request.keys) {
+  for (size_t i = 0; i < own.size() + overlapping.size(); ++i) {
+    const cluster::KeyRef ref = i < own.size() ? own[i] : RefOf(overlapping[i - own.size()]);
     const IntentState intent =
         IsPlanted(Mutation::kWritesPastIntent) ? IntentState::kNone : records_.IntentOn(ref);
     if (intent == IntentState::kPending) return Await(ref, AgeOf(call, now), call.id);

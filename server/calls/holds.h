@@ -4,6 +4,10 @@
 // A call waits for an older holder, and takes the key from a younger one ("wound-wait" of
 // Rosenkrantz, Stearns and Lewis, 1978). So no blocks wait for each other in a circle, and the
 // oldest one always goes on. All calls wait for an intent, whose block needs no more keys.
+//
+// A call also meets the holder of each pattern key (block_record.h) that covers one of its keys.
+// That holder takes the pattern key in one step, which stops new calls. With a second step it meets
+// the blocks that have covered keys already. In one step it would starve beside busy keys.
 #pragma once
 
 #include <cstdint>
@@ -48,10 +52,7 @@ class Holds {
 
   // ---- calls. Each check returns nullopt if the call may go on, and otherwise its next stage.
 
-  bool IsFree(const cluster::KeyRef& ref) const {
-    return is_idle() ||
-           (!held_.contains(ref) && records_.IntentOn(ref) == cluster::IntentState::kNone);
-  }
+  bool IsFree(const cluster::KeyRef& ref) const { return is_idle() || !MeetsBlock(ref); }
   std::optional<CallStage> CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
     return is_idle() ? std::nullopt : CheckKeys(call, now);
   }
@@ -66,6 +67,11 @@ class Holds {
 
  private:
   bool is_idle() const { return held_.empty() && !records_.has_intents(); }
+  bool MeetsBlock(const cluster::KeyRef& ref) const;
+  std::vector<StoredKey> OverlappingKeys(const CoordinatedCall& call) const;
+  void AddCoveredKeys(const cluster::KeyRef& pattern_key, uint64_t block,
+                      std::vector<StoredKey>& keys) const;
+  void Erase(KeyMap<Holder>::iterator held);
   std::optional<CallStage> CheckKeys(CoordinatedCall& call, cluster::Time now);
   bool HasWaitedOut(CoordinatedCall& call, cluster::Time now) const;
   CallStage Await(const cluster::KeyRef& ref, BlockAge age, CallId call);
@@ -73,6 +79,7 @@ class Holds {
   const cluster::BlockRecords& records_;
   const Config& config_;
   KeyMap<Holder> held_;
+  std::set<StoredKey> pattern_keys_;  // those of `held_`
   std::vector<BranchId> broken_;
   KeyMap<std::set<std::pair<BlockAge, CallId>>> waiting_;
   // The calls that wait for an intent at another owner, each with the time of its next read.

@@ -19,6 +19,21 @@ bool RunsOnAnyNode(const Command& command) {
                                   : command.HasTrait(kRunsOnAnyNode);
 }
 
+// A single command is atomic by itself, unless it is a plain read of several teams.
+bool IsAtomicWithoutBlock(const ForwardedTransaction& transaction,
+                          const cluster::Routing& routing) {
+  if (transaction.commands.size() != 1) return transaction.commands.empty();
+  if (routing.IsOneTeam()) return true;
+  const Args args = transaction.commands[0];
+  const Command& command = *FindByArgs(args);
+  if (!command.HasFlag(kReadOnly) || IsBlock(command)) return true;
+  std::vector<size_t> indexes;
+  KeyIndexesOf(command, args, indexes);
+  return !FindsKeys(command, args) && std::ranges::all_of(indexes, [&](size_t index) {
+    return routing.AreOfOneTeam(args[indexes[0]], args[index]);
+  });
+}
+
 }  // namespace
 
 void Transactions::Exec(Session& session, Now now) {
@@ -105,7 +120,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   ForwardedTransaction transaction;
   std::vector<std::string_view> keys;
   FillBlock(session, queue, transaction);
-  if (in_block_.size() <= 1 && watched.empty()) return false;
+  if (watched.empty() && IsAtomicWithoutBlock(transaction, routing)) return false;
   keys.reserve(watched.size() + queue.size());
   size_t bytes = 0;
   bool uses_other_databases = false;
@@ -118,18 +133,16 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   // The first watched key picks the coordinator. Sort, so that transactions which watch the same
   // keys get the same one.
   std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
-  bool has_script = false;
   for (size_t i = 0; i < in_block_.size(); ++i) {
     const Command& command = *queue[in_block_[i]].command;
     const Args args = transaction.commands[i];
-    has_script |= IsBlock(command);
     uses_other_databases |= command.HasTrait(kSelects);
-    uses_other_keys |= has_script || FindsKeys(command, args);
+    uses_other_keys |= IsBlock(command) || FindsKeys(command, args);
     for (const std::string_view arg : args) bytes += arg.size();
     KeyIndexesOf(command, args, key_indexes_);
     for (const size_t index : key_indexes_) keys.push_back(args[index]);
   }
-  if (keys.empty() && has_script && routing.MaySpan())
+  if (keys.empty() && uses_other_keys && routing.MaySpan())
     keys.emplace_back("");  // leads to a coordinator
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
   const bool is_whole = keys.size() <= kMostKeysOfBlock

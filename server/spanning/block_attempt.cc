@@ -38,7 +38,7 @@ Task<std::vector<Reply>> BlockAttempt::Run(std::span<const Action> actions) {
 Task<std::vector<Reply>> BlockAttempt::RunOnAnyKeys(std::span<const Action> actions) {
   std::map<size_t, std::vector<size_t>> by_part;
   for (size_t i = 0; i < actions.size() && !failure_; ++i)
-    by_part[PartOf(actions[i].keys[0])].push_back(i);
+    by_part[PartOf(cluster::PartitionOfKey(actions[i].keys[0].key))].push_back(i);
   std::vector<BlockStep> steps;
   for (const auto& [part, indexes] : by_part) {
     std::set<StoredKey>& held = parts_[part].keys;
@@ -77,10 +77,12 @@ Task<Reply> BlockAttempt::Run(const Action& action) {
 
 Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database database,
                                resp::Protocol protocol) {
+  // During a failure the block might wait for one team, and stop the writes of all others.
+  if (!failure_ && routing().IsAllWellAtHome()) co_await HoldPattern(database, request.pattern);
   std::vector<Action> actions;
   for (const Part& part : parts_) {
     for (const StoredKey& key : part.keys) {
-      if (part.has_changes && key.first == database)
+      if (part.has_changes && key.first == database && !cluster::PatternIn(key.second))
         actions.push_back(Action::On(RefOf(key), Action::Kind::kPresence));
     }
   }
@@ -101,8 +103,23 @@ Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database databa
   co_return reply;
 }
 
-size_t BlockAttempt::PartOf(const cluster::KeyRef& ref) {
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+// Holds a pattern key at each team, in the two steps that holds.h explains.
+Task<bool> BlockAttempt::HoldPattern(cluster::Database database, std::string_view pattern) {
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+    PartOf(partition);
+  std::vector<StoredKey> keys;
+  for (const Part& part : parts_) {
+    StoredKey key(database, cluster::PatternKey(part.partition, pattern));
+    if (!part.keys.contains(key)) keys.push_back(std::move(key));
+  }
+  std::vector<Action> actions(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i)
+    actions[i] = Action::On(RefOf(keys[i]), Action::Kind::kPresence);
+  for (int step = 0; step < 2; ++step) co_await RunOnAnyKeys(actions);
+  co_return !failure_;
+}
+
+size_t BlockAttempt::PartOf(cluster::Partition partition) {
   for (size_t i = 0; i < parts_.size(); ++i) {
     if (routing().HaveOneTeam(parts_[i].partition, partition)) return i;
   }
@@ -150,6 +167,8 @@ bool BlockAttempt::has_changes() const {
 std::vector<StoredKey> BlockAttempt::keys() const {
   std::vector<StoredKey> keys;
   for (const Part& part : parts_) keys.insert(keys.end(), part.keys.begin(), part.keys.end());
+  std::erase_if(keys,
+                [](const StoredKey& key) { return cluster::PatternIn(key.second).has_value(); });
   return keys;
 }
 

@@ -28,13 +28,15 @@ class BlockAttempt {
   Task<Reply> Run(const Action& action);
   // As Run, but also on paused keys, and under either of their names.
   Task<std::vector<Reply>> RunOnAnyKeys(std::span<const Action> actions);
-  // Runs KEYS, SCAN or the like. It shows the block's own changes, but holds no keys.
+  // Runs KEYS, SCAN or the like. It shows the block's own changes. While all is well, other
+  // writes of keys that match its pattern wait from then on.
   Task<Reply> Walk(KeyspaceRequest request, cluster::Database database, resp::Protocol protocol);
 
   // Makes the attempt fail, unless it has failed before.
   void Fail(Reply error);
   bool has_failed() const { return failure_.has_value(); }
   bool has_changes() const;
+  // The client's keys that the block has used.
   std::vector<StoredKey> keys() const;
   // Commits the block, or aborts it after a failure. Returns nullopt if all changes are made.
   // Otherwise nothing was done, unless the status is kUncertain. After kRetry another attempt may
@@ -53,7 +55,8 @@ class BlockAttempt {
     bool may_have_intents = false;
   };
 
-  size_t PartOf(const cluster::KeyRef& ref);
+  Task<bool> HoldPattern(cluster::Database database, std::string_view pattern);
+  size_t PartOf(cluster::Partition partition);
   StepHead HeadOf(StepKind kind, size_t part) const;
   BlockStep StepOf(StepKind kind, size_t part) const;
   std::vector<BlockStep> ForIntents(StepKind kind, size_t part) const;

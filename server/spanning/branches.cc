@@ -72,7 +72,7 @@ void Branches::Run(const Step& step, cluster::Time now) {
   switch (head.kind) {
     using enum StepKind;
     case kBegin:
-    case kRun: return coordinator_.AnswerBlock(step.id, RunActions(step, *open->branch));
+    case kRun: return Answer(step, RunActions(step, *open->branch), now);
     case kRenew: return coordinator_.AnswerBlock(step.id, OkReply());
     case kPrepare: return Prepare(step, *open, now);
     case kAsk: return Ask(step, now);
@@ -165,6 +165,14 @@ Reply Branches::RunActions(const Step& step, Branch& branch) {
   }
   replies.summary.integer = view.has_changes() ? 1 : 0;
   return replies;
+}
+
+// Keys are listed at any owners. So a step with a pattern key is answered as a decision is: when
+// the other owners have all that this node has written before.
+void Branches::Answer(const Step& step, Reply reply, cluster::Time now) {
+  if (!cluster::PatternIn(step.keys[0].key))
+    return coordinator_.AnswerBlock(step.id, std::move(reply));
+  coordinator_.EndBlock(step.id, std::move(reply), {}, {}, {}, now);
 }
 
 // The branch stays, so that Apply knows whether its keys are still unchanged.

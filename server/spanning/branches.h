@@ -47,6 +47,7 @@ class Branches {
   bool MayEnd(const Step& step, Open& open);
   void Drop(BranchId id);
   Reply RunActions(const Step& step, Branch& branch);
+  void Answer(const Step& step, Reply reply, cluster::Time now);
   void Prepare(const Step& step, Open& open, cluster::Time now);
   void Commit(const Step& step, Branch& branch, cluster::Time now);
   void Apply(const Step& step, const Open* open, cluster::Time now);

@@ -95,7 +95,8 @@ Task<Reply> Swap::Write() {
 
 }  // namespace
 
-// The second round finds the keys that were created, or renamed, before the others were held.
+// During a failure a listing holds no keys. The second round then finds those that were created, or
+// renamed, before the others were held.
 Task<Reply> SwapOverTeams(DatabasePair pair, const cluster::Tagging& tagging,
                           BlockAttempt& attempt) {
   if (pair.first == pair.second) co_return OkReply();

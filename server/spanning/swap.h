@@ -7,8 +7,7 @@
 
 namespace cartwheel::server {
 
-// Returns SWAPDB's reply. After an error it has changed no key. A key that another client creates
-// after the last listing stays in its database.
+// Returns SWAPDB's reply. After an error it has changed no key.
 Task<Reply> SwapOverTeams(DatabasePair pair, const cluster::Tagging& tagging,
                           BlockAttempt& attempt);
 

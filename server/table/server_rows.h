@@ -200,8 +200,8 @@ inline constexpr Command kServerRows[] = {
      .support = Command::Support::kDifferent,
      .note = "It is atomic, but moves the keys: 100,000 keys and 64 MiB at most, of both databases "
              "together. "
-             "On several teams it is a spanning block with two keys for each name, and a key that "
-             "is created meanwhile may stay where it is."},
+             "On several teams it is a spanning block with two keys for each name. While a node "
+             "is down, a key that is created meanwhile may stay where it is."},
     {.name = "sync",
      .arity = 1,
      .flags = kAdmin | kNoScript | kNoAsyncLoading | kNoMulti,

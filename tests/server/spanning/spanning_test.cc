@@ -337,6 +337,94 @@ TEST_F(Spanning, AKeyThatIsOnlyReadStaysUntilTheCommit) {
   EXPECT_EQ(Run("MGET A B"), "1) \"2\"\n2) \"3\"");
 }
 
+TEST_F(Spanning, SwapDbComesBeforeOrAfterTheCreationOfAKey) {
+  std::set<bool> orders;
+  for (int hops = 0; hops < 50; ++hops) {
+    Run("FLUSHALL");
+    Run("SET A old");
+    Send(gateway_, "swapper", "SWAPDB 0 1");
+    for (int i = 0; i < hops; ++i) nodes_.Hop();
+    Send(OfB(), "writer", "SET B new");
+    std::string written;
+    HopUntil([&] { return (written += nodes_.at(OfB()).Take("writer")) == "+OK\r\n"; });
+    const bool swap_is_later = Run(OfA(), "EXISTS A") == "(integer) 1";
+    AwaitEnd();
+    ASSERT_EQ(nodes_.at(gateway_).Take("swapper"), "+OK\r\n");
+    const bool stays = Run("EXISTS B") == "(integer) 1";
+    orders.insert(stays);
+    EXPECT_FALSE(swap_is_later && stays) << "after " << hops << " hops";
+  }
+  EXPECT_EQ(orders.size(), 2U);
+}
+
+TEST_F(Spanning, ATransactionOfOneReadIsASnapshotOfAllTeams) {
+  for (const std::string read : {"EXISTS A B", "DBSIZE", "SELECT 0\r\nDBSIZE"}) {
+    Run("DEL B");
+    Run("SET A 1");
+    for (int i = 0; i < 100; ++i) {  // until the gateway reads A under a lease
+      nodes_.Advance(kSecond / 100);
+      Run("GET A");
+    }
+    Send(gateway_, "reader", "MULTI\r\n" + read + " \r\nEXEC");
+    nodes_.Stall(gateway_);
+    Send(OfA(), "writer", "RENAME A B");
+    nodes_.Advance(kSecond / 10);
+    nodes_.Resume(gateway_);
+    nodes_.Advance(kSecond / 10);
+    EXPECT_THAT(nodes_.at(gateway_).Take("reader"), testing::EndsWith(":1\r\n")) << read;
+  }
+}
+
+TEST_F(Spanning, OnlyOneOfTwoScriptsFindsTheDatabaseEmpty) {
+  const std::string script =
+      R"~(EVAL "return #redis.call('keys', '*') == 0 and redis.call('set', KEYS[1], 1)" 1 )~";
+  for (int hops = 0; hops < 20; ++hops) {
+    Run("DEL A B");
+    Send(OfA(), "first", script + "A");
+    for (int i = 0; i < hops; ++i) nodes_.Hop();
+    Send(OfB(), "second", script + "B");
+    nodes_.Advance(kSecond / 10);
+    EXPECT_EQ(Run("DBSIZE"), "(integer) 1") << "after " << hops << " hops";
+  }
+}
+
+TEST_F(Spanning, ABlockCountsAllKeysOfAnotherBlockOrNone) {
+  Send(gateway_, "writer", "MSETNX A 1 B 2");
+  HopUntil([&] { return HoldsAt(OfA()).records() > 0 && HoldsAt(OfB()).records() > 0; });
+  nodes_.Stall(gateway_);
+  Send(OfA(), "counter", R"~(EVAL "return redis.call('dbsize')" 0)~");
+  nodes_.Advance(kSecond / 10);
+  nodes_.Resume(gateway_);
+  nodes_.Advance(kSecond / 10);
+  EXPECT_EQ(nodes_.at(OfA()).Take("counter"), ":2\r\n");
+}
+
+TEST_F(Spanning, AListingStopsOnlyWritesThatMatchAndOnlyWhileItsGatewayLives) {
+  Send(gateway_, "lister", R"~(EVAL "return redis.call('keys', 'b*')" 0)~");
+  HopUntil([&] { return HoldsAt(OfB()).size() > 0; });
+  nodes_.Stall(gateway_);
+  Send(OfB(), "matches", "SET B 1");
+  Send(OfB(), "undeclared",
+       R"~(EVAL "return redis.call('incr', ARGV[1])" 1 {)~" + keys_[1] + "}x b{" + keys_[1] + "}");
+  Send(OfB(), "other", "SET {" + keys_[1] + "} 1\r\nSELECT 1\r\nSET B 1");
+  nodes_.Advance(kSecond / 10);
+  EXPECT_EQ(nodes_.at(OfB()).Take("other"), "+OK\r\n+OK\r\n+OK\r\n");
+  EXPECT_EQ(nodes_.at(OfB()).Take("matches") + nodes_.at(OfB()).Take("undeclared"), "");
+  nodes_.Advance(3 * kSecond);
+  EXPECT_EQ(nodes_.at(OfB()).Take("matches"), "+OK\r\n");
+  EXPECT_EQ(nodes_.at(OfB()).Take("undeclared"), ":1\r\n");
+  nodes_.Resume(gateway_);
+}
+
+TEST_F(Spanning, AListingHoldsNoKeysWhileANodeIsDown) {
+  Run("SET A 1");
+  nodes_.CutOff(OfB());
+  nodes_.Advance(3 * kSecond);
+  Send(gateway_, "lister", R"~(EVAL "return redis.call('dbsize')" 0)~");
+  while (nodes_.Hop()) ASSERT_EQ(HoldsAt(OfA()).size(), 0U);
+  EXPECT_EQ(nodes_.at(gateway_).Take("lister"), ":1\r\n");
+}
+
 TEST_F(Spanning, ABlockEndsAfterItsClientHasGone) {
   Run("MSET A 100 B 100");
   Pay();
