@@ -89,7 +89,7 @@ class Repair {
   template <typename M>
     requires TakerOf<SharedEviction, M>
   void On(NodeId from, const M& message, Time now) {
-    turn_.NoteUncommitted(!kIsAmong<M, Used>);
+    turn_.NoteUncommitted(!kIsAmong<M, Used, UsedEarlier>);
     eviction_.On(from, message, now);
     // The eviction may have left hints for its tombstones.
     if (kIsAmong<M, EvictRequest>) delivery_.Wake(now.monotonic_us);

@@ -463,4 +463,15 @@ void SharedEviction::On(NodeId, const Used& message, Time now) {
     store_.evictor().usage().Heard(hash, level, now.unix_ms);
 }
 
+void SharedEviction::TellRestored(const KeyRef& ref, const UsageSketch::Earlier& use) {
+  for (const NodeId owner : ring_.OwnersOf(PartitionOfKey(ref.key))) {
+    if (owner != self_ && peers_.outbox().HasRoom(owner))
+      peers_.Send(owner, UsedEarlier{UseHashOf(ref), use.idle_s, use.frequency});
+  }
+}
+
+void SharedEviction::On(NodeId, const UsedEarlier& message, Time now) {
+  store_.evictor().ExpectRestored(message.hash, {message.idle_s, message.frequency}, now.unix_ms);
+}
+
 }  // namespace cartwheel::cluster

@@ -116,11 +116,15 @@ class SharedEviction {
   void RingChanged(const PartitionSet& changed);
   // Notes that a client has used the key here. The key's chooser learns of such uses in batches.
   void NoteUse(const KeyRef& ref, Time now);
+  // Passes Evictor::ExpectRestored on to the key's other owners in this region. Call it before the
+  // write.
+  void TellRestored(const KeyRef& ref, const UsageSketch::Earlier& use);
 
-  // These three handle the messages of other owners, and may change the store.
+  // These handle the messages of other owners, and may change the store.
   void On(NodeId from, const EvictRequest& message, Time now);
   void On(NodeId from, const Evict& message, Time now);
   void On(NodeId from, const Used& message, Time now);
+  void On(NodeId from, const UsedEarlier& message, Time now);
   // Returns the bytes of the tombstones that evicted keys have left, and that are not yet
   // forgotten.
   uint64_t left_bytes() const { return left_bytes_; }

@@ -60,6 +60,7 @@ void Evictor::NoteCopy(const KeyRef& ref, int64_t now_ms) {
   const uint64_t hash = UseHashOf(ref);
   usage_.IsAsNew(hash, now_ms) ? void(usage_.TouchNew(hash, now_ms))
                                : void(usage_.Touch(hash, now_ms));
+  NoteIfRestored(hash, now_ms);
 }
 
 void Evictor::NoteWrite(const StoredRecord& before, int64_t now_ms) {
@@ -67,8 +68,22 @@ void Evictor::NoteWrite(const StoredRecord& before, int64_t now_ms) {
   const uint64_t hash = UseHashOf(before.store_key);
   before.state == StoredRecord::State::kAbsent ? void(usage_.TouchNew(hash, now_ms))
                                                : void(usage_.Touch(hash, now_ms));
-  if (const auto restored = std::exchange(restored_, {}); restored && restored->first == hash)
-    usage_.Restore(hash, restored->second, now_ms);
+  NoteIfRestored(hash, now_ms);
+}
+
+void Evictor::ExpectRestored(uint64_t hash, const UsageSketch::Earlier& use, int64_t now_ms) {
+  constexpr int64_t kExpectedMs = 1000;
+  constexpr size_t kMostExpected = 4096;
+  if (use.idle_s) usage_.WantRecency();
+  if (!usage_.tracks()) return;
+  if (restored_.size() == kMostExpected) restored_.clear();
+  restored_[hash] = {use, now_ms + kExpectedMs};
+}
+
+void Evictor::NoteIfRestored(uint64_t hash, int64_t now_ms) {
+  const auto restored = restored_.extract(hash);
+  if (restored && now_ms <= restored.mapped().until_ms)
+    usage_.Restore(hash, restored.mapped().use, now_ms);
 }
 
 // ---- choosing

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -53,11 +54,9 @@ class Evictor {
   // Counts a client's write at this node as a use of the key. `before` is the key's record before
   // the write.
   void NoteWrite(const StoredRecord& before, int64_t now_ms);
-  // Announces that the next write restores this key from another server (RESTORE). The key then
-  // gets the idle time or frequency in `use`, in place of counting that write as a use.
-  void ExpectRestored(const KeyRef& ref, const UsageSketch::Earlier& use) {
-    if (usage_.tracks()) restored_.emplace(UseHashOf(ref), use);
-  }
+  // Announces that the next write or copy restores the key with this hash from another server. The
+  // key then gets the idle time or frequency in `use`, in place of counting that write as a use.
+  void ExpectRestored(uint64_t hash, const UsageSketch::Earlier& use, int64_t now_ms);
 
   // ---- making room
 
@@ -94,6 +93,12 @@ class Evictor {
   std::optional<Partition> PartitionNextToExpire(uint64_t random);
 
  private:
+  struct Restored {
+    UsageSketch::Earlier use;
+    int64_t until_ms = 0;  // the write may never come
+  };
+
+  void NoteIfRestored(uint64_t hash, int64_t now_ms);
   Evicted Describe(int64_t now_ms);
   Left LetGoOfPages(std::span<const Dot> dots, int64_t now_ms);
   bool MayGo(Partition partition, const Terms& terms) const;
@@ -107,8 +112,7 @@ class Evictor {
   RecordStore* records_;
   PageStore* pages_;
   UsageSketch usage_;
-  // The hash of the key and the `use` that ExpectRestored was given, until the next write.
-  std::optional<std::pair<uint64_t, UsageSketch::Earlier>> restored_;
+  std::map<uint64_t, Restored> restored_;    // by the hash of the key
   static constexpr size_t kVictimPool = 16;  // the size of Redis's pool of candidates
   VictimPool victims_{kVictimPool};  // candidates left by earlier choices among all partitions
   std::string hand_;                 // where sampling goes on: just after the last chosen key

@@ -428,4 +428,23 @@ constexpr MessageKind<Used> KindOf(MessageType<34>) {
   return {"Used"};
 }
 
+// Says that the next copy of the key is of a RESTORE with IDLETIME or FREQ.
+struct UsedEarlier {
+  uint64_t hash = 0;
+  std::optional<int64_t> idle_s{};
+  std::optional<uint8_t> frequency{};
+
+  static void Fields(auto& io, auto& m) {
+    bool has_idle = m.idle_s.has_value();
+    bool has_frequency = m.frequency.has_value();
+    io.U64(m.hash).Bits(has_idle, has_frequency);
+    io.If(has_idle, m.idle_s, [&](auto& idle_s) { io.Varint(idle_s).Require(idle_s >= 0); });
+    io.If(has_frequency, m.frequency, [&](auto& frequency) { io.U8(frequency); });
+  }
+  bool operator==(const UsedEarlier&) const = default;
+};
+constexpr MessageKind<UsedEarlier> KindOf(MessageType<88>) {
+  return {"UsedEarlier"};
+}
+
 }  // namespace cartwheel::cluster

@@ -83,4 +83,12 @@ std::vector<OptionAgreement::Difference> OptionAgreement::Differences() const {
   return differences;
 }
 
+bool OptionAgreement::HasPeerWithLfu() const {
+  const auto is_lfu = [](const OptionValues::value_type& option) {
+    return option.first == "maxmemory-policy" && option.second.ends_with("-lfu");
+  };
+  return std::ranges::any_of(
+      theirs_, [&](const auto& peer) { return std::ranges::any_of(peer.second, is_lfu); });
+}
+
 }  // namespace cartwheel::server

@@ -25,6 +25,8 @@ class OptionAgreement {
 
   // Returns the differences among this node and the linked ones.
   std::vector<Difference> Differences() const;
+  // Whether a linked node has an LFU policy.
+  bool HasPeerWithLfu() const;
 
   void TellIfChanged();
   void PeerUp(cluster::NodeId peer) const { member_.Tell(peer, EncodeTalk(Own())); }

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "server/core/room.h"
 #include "server/tags/rule_proposals.h"
 
 namespace cartwheel::server {
@@ -15,6 +16,7 @@ void Oversight::PeerUp(cluster::NodeId peer) {
 
 void Oversight::PeerDown(cluster::NodeId peer) {
   agreement.PeerDown(peer);
+  room.SetPeerHasLfu(agreement.HasPeerWithLfu());
   readiness.PeerDown(peer);
 }
 
@@ -25,6 +27,7 @@ void Oversight::OnTalk(cluster::NodeId peer, Talk talk, Now now) {
     pulse.On(peer, std::move(*troubles));
   } else if (const auto* const options = std::get_if<ToldOptions>(&talk)) {
     agreement.On(peer, *options);
+    room.SetPeerHasLfu(agreement.HasPeerWithLfu());
   } else if (const auto* const request = std::get_if<ReportRequest>(&talk)) {
     reports.On(peer, *request, now);
   } else if (auto* const report = std::get_if<Report>(&talk)) {

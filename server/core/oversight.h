@@ -13,10 +13,12 @@
 
 namespace cartwheel::server {
 
+class Room;
 class RuleProposals;
 
 struct Oversight {
   OptionAgreement& agreement;
+  Room& room;
   Pulse pulse;
   Reports reports;
   Readiness readiness;

@@ -151,10 +151,15 @@ int64_t Room::NoteEvicted(std::span<const cluster::Evictor::Evicted> evicted) {
   return freed;
 }
 
+void Room::SetPeerHasLfu(bool has_lfu) {
+  if (std::exchange(peer_has_lfu_, has_lfu) != has_lfu) TakeOptions();
+}
+
 void Room::TakeOptions() {
   using Tracks = cluster::UsageSketch::Tracks;
   const uint64_t limit = config_.memory_only() ? config_.max_memory() : config_.max_storage();
   cluster::UsageSketch::Options usage;
+  if (peer_has_lfu_) usage.tracks = Tracks::kFrequency;
   if (cluster::GoesByRecency(config_.eviction_policy)) usage.tracks = Tracks::kRecency;
   if (cluster::GoesByFrequency(config_.eviction_policy)) usage.tracks = Tracks::kFrequency;
   usage.cells = cluster::UsageSketch::CellsFor(limit != 0 ? limit : kBytesWithoutLimit);

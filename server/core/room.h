@@ -43,6 +43,9 @@ class Room {
   bool may_have_limit() const { return config_.maxmemory.has_value() || config_.maxstorage != 0; }
   // Applies the current eviction options. Call after CONFIG SET.
   void TakeOptions();
+  // Such a peer passes OBJECT FREQ on to this node, which therefore counts uses unless its own
+  // policy is LRU.
+  void SetPeerHasLfu(bool has_lfu);
 
   // Evicts in the background, ten times a second. Returns true if it should run again sooner.
   bool Tend(Now now);
@@ -86,6 +89,7 @@ class Room {
   RoomTarget room_target_;
   int64_t room_needed_ = 0;
   bool log_takes_room_ = false;
+  bool peer_has_lfu_ = false;
 };
 
 }  // namespace cartwheel::server

@@ -66,6 +66,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       sentinel_(options_.config, member_, clients_),
       tags_(NewTagWork()),
       oversight_{.agreement = agreement_,
+                 .room = room_,
                  .pulse = {options_.config, replica_, telemetry_, member_},
                  .reports = {options_.config, telemetry_, member_, clients_, option_changes_,
                              shared_options_},

@@ -459,7 +459,7 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
       out);
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)
-    replica_.evictor().ExpectRestored(request.keys[0], restore->use);
+    NoteRestore(request.keys[0], restore->use, now.unix_ms);
   pass.outcome.blocks = out.waits;
   if (out.is_wrong_type) pass.outcome.summary.status = Status::kWrongType;
   if (!out.more_keys.empty()) more_keys_ = std::move(out.more_keys);
@@ -605,6 +605,13 @@ void Executor::NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
 void Executor::NoteUse(const cluster::KeyRef& ref, cluster::Time now) {
   if (eviction_ != nullptr) return eviction_->NoteUse(ref, now);
   replica_.evictor().NoteUse(ref, now.unix_ms);
+}
+
+void Executor::NoteRestore(const cluster::KeyRef& ref, const cluster::UsageSketch::Earlier& use,
+                           int64_t now_ms) {
+  if (!use.idle_s && !use.frequency) return;
+  replica_.evictor().ExpectRestored(cluster::UseHashOf(ref), use, now_ms);
+  if (eviction_ != nullptr) eviction_->TellRestored(ref, use);
 }
 
 }  // namespace cartwheel::server

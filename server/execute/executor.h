@@ -170,6 +170,8 @@ class Executor {
   void NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
                      std::span<const cluster::SiblingHead> siblings, int64_t now_ms);
   void NoteUse(const cluster::KeyRef& ref, cluster::Time now);
+  void NoteRestore(const cluster::KeyRef& ref, const cluster::UsageSketch::Earlier& use,
+                   int64_t now_ms);
 
   cluster::Replica& replica_;
   Statistics& statistics_;

@@ -146,7 +146,7 @@ inline constexpr Command kGenericRows[] = {
      .summary = "Returns how often a key is used.",
      .tips = "nondeterministic_output",
      .support = Command::Support::kDifferent,
-     .note = "Kept while maxmemory-policy is LFU; else Redis's error for that. In a "
+     .note = "Kept while a node's maxmemory-policy is LFU; else Redis's error for that. In a "
              "cluster what this node has heard of, which is about what all have."},
     HelpRow("object|help", "generic", "6.2.0", kAclKeyspace),
     {.name = "object|idletime",
@@ -284,7 +284,8 @@ inline constexpr Command kGenericRows[] = {
      .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
      .summary = "Creates a key from what DUMP returned.",
      .support = Command::Support::kDifferent,
-     .note = "IDLETIME and FREQ count only while this node notes such uses; see OBJECT."},
+     .note =
+         "FREQ counts only under an LFU policy, and IDLETIME only under another one; see OBJECT."},
     {.name = "scan",
      .arity = -2,
      .flags = kReadOnly,

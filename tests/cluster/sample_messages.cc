@@ -226,6 +226,8 @@ std::vector<Message> SampleMessages() {
       ReportTalk{"\x02\x07\x01"},
       AwaitWrites{300},
       WritesEnded{300},
+      UsedEarlier{.hash = 1, .idle_s = 1000},
+      UsedEarlier{.hash = 2, .frequency = 255},
       AskBatch{.id = 7, .epoch = 300, .least_term = kMaxTerm},
       TellBatch{.id = 7, .until = kEndPlace, .term = 5, .keys = {{1, "key", "state", false}}},
       ProposeRules{{{.rule = {"bull:*", "bull", 0}, .percent_of_blocks = 90, .bytes = 3000}}},

@@ -175,6 +175,27 @@ TEST_P(Corners, ReadsCountAsUsesFromTheFirstTouchOn) {
   EXPECT_EQ(Say({"OBJECT IDLETIME k", "GET k", "OBJECT IDLETIME k"}), R"(2 "1" 0)");
 }
 
+TEST_P(Corners, RestoredKeysHaveTheirIdleTimeOrFrequencyAtEveryNode) {
+  const auto check = [&](std::string_view policy, std::string_view use) {
+    Say({fmt::format("CONFIG SET maxmemory-policy {}", policy)});  // at one node only
+    EXPECT_EQ(
+        Say({"SET k 1",
+             fmt::format(
+                 R"lua(EVAL "for _, key in ipairs(KEYS) do )lua"
+                 R"lua(redis.call('restore', key, 0, redis.call('dump', 'k'), '{0}', 100) end" 2 a{0} b{0})lua",
+                 use)}),
+        "OK nil");
+    for (size_t node = 0; node < GetParam(); ++node) {
+      for (const char key : {'a', 'b'})
+        EXPECT_EQ(cluster_.Run(node, fmt::format("OBJECT {0} {1}{0}", use, key)), "(integer) 100");
+    }
+  };
+  check("allkeys-lru", "IDLETIME");
+  check("allkeys-lfu", "FREQ");
+  EXPECT_EQ(Say({"CONFIG SET maxmemory-policy noeviction"}), "OK");
+  EXPECT_THAT(cluster_.Run(0, "OBJECT FREQ k"), HasSubstr("not tracked"));
+}
+
 INSTANTIATE_TEST_SUITE_P(Nodes, Corners, testing::Values(1, 3, 5),
                          testing::PrintToStringParamName());
 
@@ -196,23 +217,6 @@ TEST(CornersAlone, TheMemoryOfLuaIsShownWithoutGarbageAndWithoutFunctions) {
   EXPECT_GT(field("used_memory_vm_functions"), 0U);
   EXPECT_EQ(field("used_memory_vm_total"),
             field("used_memory_vm_eval") + field("used_memory_vm_functions"));
-}
-
-TEST(CornersAlone, RestoreBringsTheUseOfAKey) {
-  ClusterTester node(1);
-  const auto restore = [&](std::string_view policy, std::string_view use, std::string_view ask) {
-    node.Run(0, fmt::format("CONFIG SET maxmemory-policy {}", policy));
-    const std::string restored = InOneLine(node.Ask(
-        0, "client",
-        fmt::format(
-            R"lua(EVAL "return redis.call('restore', '{}', 0, redis.call('dump', 'k'), {})" 0)lua",
-            policy, use)));
-    return restored + " " +
-           InOneLine(node.Ask(0, "client", fmt::format("OBJECT {} {}", ask, policy)));
-  };
-  node.Run(0, "SET k 1");
-  EXPECT_EQ(restore("allkeys-lru", "'idletime', 1000", "IDLETIME"), "OK 1000");
-  EXPECT_EQ(restore("allkeys-lfu", "'freq', 100", "FREQ"), "OK 100");
 }
 
 TEST(CornersAlone, TheLargestClientGoesWhenAllTakeTooMuch) {
