@@ -86,7 +86,7 @@ void UsageSketch::Restore(uint64_t hash, const Earlier& use, int64_t now_ms) {
   Advance(now_ms);
   if (options_.tracks == Tracks::kRecency && use.idle_s) {
     const int64_t idle_s = std::min(*use.idle_s, (kFirstTick - 1) * kTickMs / 1000);
-    CellOf(hash) = Tick() - static_cast<uint32_t>(idle_s * 1000 / kTickMs);
+    CellOf(hash) = Tick() - static_cast<uint32_t>((idle_s * 1000 + kTickMs - 1) / kTickMs);
   } else if (options_.tracks == Tracks::kFrequency && use.frequency) {
     CellOf(hash) = Minute() << kFrequencyBits | *use.frequency;
   }
