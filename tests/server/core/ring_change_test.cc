@@ -93,6 +93,17 @@ TEST_F(RingChange, AMemberThatIsPlannedToJoinTakesAWriteBeforeItHearsOfTheCommit
   EXPECT_EQ(At(2, "a"), "1");
 }
 
+TEST_F(RingChange, AScriptWithoutDeclaredKeysNeedsATermAtANodeThatOwnsNothing) {
+  constexpr std::string_view kScript = R"~(EVAL "return redis.call('incr', 'a')" 0)~";
+  ChangeTo({0, 1});
+  nodes_.CutOff(2);
+  EXPECT_TRUE(
+      nodes_.Run(2, kScript).starts_with("(error) NOREPLICAS this command needs a majority"));
+  nodes_.HealAll();
+  nodes_.Advance(kSecond);
+  EXPECT_EQ(nodes_.Run(2, kScript), "(integer) 1");
+}
+
 TEST_F(RingChange, NewOwnersGetWhatTheyLack) {
   ChangeTo({0});
   EXPECT_EQ(nodes_.Run(0, "SET a 1"), "OK");
