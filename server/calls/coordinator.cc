@@ -335,7 +335,7 @@ void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::T
   AddTo(call.request, keys);
   // Beside release 0.3, a script that has declared no key runs at its client's node. If that node
   // does not own the first key that the script uses, it cannot get a term. The script then goes on
-  // without one. In any other cluster it is refused, and its gateway tries again.
+  // without one. In any other cluster it is refused.
   if (has_no_key && !node_.routing().MaySpan() && !store_.Owns(call.PartitionOf(0))) {
     ++counts_.undecided_writes;
     call.ordering = Ordering::kMerges;

@@ -125,6 +125,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   size_t bytes = 0;
   bool uses_other_databases = false;
   bool uses_other_keys = false;  // than those that its commands name
+  bool has_script = false;
   for (const WatchedKey& key : watched) {
     transaction.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
     uses_other_databases |= key.database != session.database;
@@ -137,12 +138,15 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     const Command& command = *queue[in_block_[i]].command;
     const Args args = transaction.commands[i];
     uses_other_databases |= command.HasTrait(kSelects);
-    uses_other_keys |= IsBlock(command) || FindsKeys(command, args);
+    has_script |= IsBlock(command);
+    uses_other_keys |= has_script || FindsKeys(command, args);
     for (const std::string_view arg : args) bytes += arg.size();
     KeyIndexesOf(command, args, key_indexes_);
     for (const size_t index : key_indexes_) keys.push_back(args[index]);
   }
-  if (keys.empty() && uses_other_keys && routing.MaySpan())
+  // Listings alone need no majority, so during a failure they run one by one.
+  if (keys.empty() && uses_other_keys && routing.MaySpan() &&
+      (has_script || routing.IsAllWellAtHome()))
     keys.emplace_back("");  // leads to a coordinator
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
   const bool is_whole = keys.size() <= kMostKeysOfBlock

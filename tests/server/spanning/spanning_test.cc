@@ -399,6 +399,27 @@ TEST_F(Spanning, ABlockCountsAllKeysOfAnotherBlockOrNone) {
   EXPECT_EQ(nodes_.at(OfA()).Take("counter"), ":2\r\n");
 }
 
+TEST_F(Spanning, ATransactionWithoutNamedKeysCountsAllKeysOfABlockOrNone) {
+  Send(gateway_, "writer", "MSETNX A 1 B 2");
+  HopUntil([&] { return HoldsAt(OfA()).records() > 0 && HoldsAt(OfB()).records() > 0; });
+  nodes_.Stall(gateway_);
+  Send(OfA(), "counter", "MULTI\r\nDBSIZE\r\nEXEC");
+  nodes_.Advance(kSecond / 10);
+  nodes_.Resume(gateway_);
+  nodes_.Advance(kSecond / 10);
+  EXPECT_THAT(nodes_.at(OfA()).Take("counter"), testing::EndsWith("*1\r\n:2\r\n"));
+}
+
+TEST_F(Spanning, ATransactionOfListingsNeedsNoMajority) {
+  const std::vector<size_t> nodes = nodes_.NodesFor("");
+  nodes_.CutOff(nodes[0]);
+  nodes_.CutOff(nodes[1]);
+  nodes_.Advance(5 * kSecond);
+  Send(nodes[2], "counter", "MULTI\r\nDBSIZE\r\nDBSIZE\r\nEXEC");
+  nodes_.Advance(5 * kSecond);
+  EXPECT_THAT(nodes_.at(nodes[2]).Take("counter"), testing::EndsWith("*2\r\n:0\r\n:0\r\n"));
+}
+
 TEST_F(Spanning, AListingStopsOnlyWritesThatMatchAndOnlyWhileItsGatewayLives) {
   Send(gateway_, "lister", R"~(EVAL "return redis.call('keys', 'b*')" 0)~");
   HopUntil([&] { return HoldsAt(OfB()).size() > 0; });
