@@ -69,7 +69,7 @@ class MemoryEngine : public Engine {
     std::vector<VersionTable::Replaced> replaced;
   };
 
-  // A splice of the open batch in a committed value. No snapshot exists while there is one.
+  // A splice of the open batch in a committed value that no snapshot shows.
   struct Spliced {
     Keyspace keyspace;
     std::string key;
@@ -123,8 +123,10 @@ void MemoryEngine::Unpin(uint64_t sequence) {
 void MemoryEngine::Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) {
   const auto before = Get(keyspace, key);
   Check(before && splicing.kept <= before->size(), "only a value that is there is spliced");
-  const bool has_snapshots = pins_.size() > 1 || pins_.begin()->second.readers > 1;
-  if (has_snapshots) return Engine::Splice(keyspace, key, splicing);
+  const auto pin = pins_.lower_bound(Table(keyspace).SequenceOf(key));
+  const bool is_in_snapshot =
+      pin != pins_.end() && (pin->first < committed_ || pin->second.readers > 1);
+  if (is_in_snapshot) return Engine::Splice(keyspace, key, splicing);
   std::string inverse;
   splicing.InverseFor(*before).EncodeTo(inverse);
   if (Table(keyspace).Splice(key, VersionTable::kNewest, splicing) <= committed_)
@@ -149,9 +151,11 @@ std::unique_ptr<Reader> MemoryEngine::NewSnapshot() {
 
 Usage MemoryEngine::usage() const {
   Usage usage;
-  for (const VersionTable& table : tables_) usage.bytes_in_memory += table.bytes();
-  usage.bytes_in_use =
-      usage.bytes_in_memory - tables_[static_cast<size_t>(Keyspace::kMeta)].bytes();
+  for (const VersionTable& table : tables_) {
+    usage.bytes_in_memory += table.bytes();
+    usage.bytes_in_use += table.live_bytes();  // no eviction could free what a snapshot keeps
+  }
+  usage.bytes_in_use -= tables_[static_cast<size_t>(Keyspace::kMeta)].live_bytes();
   return usage;
 }
 

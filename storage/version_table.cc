@@ -61,6 +61,10 @@ class TableCursor : public Cursor {
   const Version* version_ = nullptr;
 };
 
+uint64_t LiveBytes(const VersionTable::Tree::value_type& key) {
+  return key.second->value ? KeyBytes(key.first) + Bytes(*key.second) : 0;
+}
+
 }  // namespace
 
 void VersionTable::Write(std::string_view key, std::optional<std::string_view> value,
@@ -82,11 +86,14 @@ void VersionTable::DeleteRange(std::string_view begin, std::string_view end, uin
 }
 
 uint64_t VersionTable::Splice(std::string_view key, uint64_t sequence, const Splicing& splicing) {
-  Version* version = index_.at(key)->second.get();
+  const Tree::iterator at = index_.at(key);
+  Version* version = at->second.get();
   while (version->sequence > sequence) version = version->older.get();
   bytes_ -= Bytes(*version);
+  live_bytes_ -= LiveBytes(*at);
   splicing.ApplyTo(*version->value);
   bytes_ += Bytes(*version);
+  live_bytes_ += LiveBytes(*at);
   return version->sequence;
 }
 
@@ -95,6 +102,7 @@ void VersionTable::Insert(std::string_view key, std::string_view value, uint64_t
   bytes_ += KeyBytes(key) + Bytes(*version);
   const auto inserted = tree_.emplace(key, std::move(version)).first;
   index_.emplace(inserted->first, inserted);
+  live_bytes_ += LiveBytes(*inserted);
 }
 
 // Returns the key after this one.
@@ -104,16 +112,17 @@ VersionTable::Tree::iterator VersionTable::Replace(Tree::iterator key,
                                                    std::vector<Replaced>& replaced) {
   Version& newest = *key->second;
   if (!value && !newest.value) return std::next(key);
+  live_bytes_ -= LiveBytes(*key);
   if (newest.sequence == sequence) {
     if (!value && newest.older == nullptr) return Erase(key);
     bytes_ -= Bytes(newest);
     newest.value = Own(value);
-    bytes_ += Bytes(newest);
-    return std::next(key);
+  } else {
+    replaced.push_back({this, key, newest.sequence});
+    key->second = std::make_unique<Version>(Version{sequence, Own(value), std::move(key->second)});
   }
-  replaced.push_back({this, key, newest.sequence});
-  key->second = std::make_unique<Version>(Version{sequence, Own(value), std::move(key->second)});
   bytes_ += Bytes(*key->second);
+  live_bytes_ += LiveBytes(*key);
   return std::next(key);
 }
 

@@ -58,6 +58,10 @@ class VersionTable {
 
   // Keys, values and an estimate of what holds them.
   uint64_t bytes() const { return bytes_; }
+  // Of these, the newest values and their keys.
+  uint64_t live_bytes() const { return live_bytes_; }
+  // Returns when a key that is in the table was last written.
+  uint64_t SequenceOf(std::string_view key) const { return index_.at(key)->second->sequence; }
 
  private:
   void Insert(std::string_view key, std::string_view value, uint64_t sequence);
@@ -68,6 +72,7 @@ class VersionTable {
   Tree tree_;
   std::unordered_map<std::string_view, Tree::iterator> index_;  // views of the tree's keys
   uint64_t bytes_ = 0;
+  uint64_t live_bytes_ = 0;
 };
 
 }  // namespace cartwheel::storage

@@ -73,7 +73,9 @@ std::string_view Room::WhyNone(const Session& session, const Command& command, A
 bool Room::IsOutOfMemory() const {
   const uint64_t limit = config_.max_memory();
   if (limit == 0 || evicts()) return false;
-  return limit == kNoMemory || (config_.memory_only() && replica_.memory_bytes() > limit);
+  return limit == kNoMemory ||
+         (config_.memory_only() &&
+          replica_.engine().usage().bytes_in_use + replica_.pages().open().memory_bytes() > limit);
 }
 
 // Returns whether to refuse the command because of maxmemory, after evicting if the policy allows.

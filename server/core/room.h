@@ -43,8 +43,8 @@ class Room {
   bool may_have_limit() const { return config_.maxmemory.has_value() || config_.maxstorage != 0; }
   // Applies the current eviction options. Call after CONFIG SET.
   void TakeOptions();
-  // Such a peer passes OBJECT FREQ on to this node, which therefore counts uses unless its own
-  // policy is LRU.
+  // A peer with an LFU policy passes OBJECT FREQ on to this node. So this node then counts uses,
+  // unless its own policy is LRU.
   void SetPeerHasLfu(bool has_lfu);
 
   // Evicts in the background, ten times a second. Returns true if it should run again sooner.

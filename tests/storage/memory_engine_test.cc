@@ -39,6 +39,17 @@ TEST(MemoryEngine, ASnapshotKeepsOneVersionOfAKeyHoweverOftenItChanges) {
   EXPECT_LT(engine->usage().bytes_in_memory, before + 1100);
 }
 
+TEST(MemoryEngine, WhatOnlyASnapshotKeepsIsNotInUse) {
+  const auto engine = NewMemoryEngine();
+  engine->Put(kData, "a", std::string(1000, 'v'));
+  ASSERT_TRUE(engine->Commit().has_value());
+  const auto snapshot = engine->NewSnapshot();
+  engine->Delete(kData, "a");
+  ASSERT_TRUE(engine->Commit().has_value());
+  EXPECT_EQ(engine->usage().bytes_in_use, 0U);
+  EXPECT_GT(engine->usage().bytes_in_memory, 1000U);
+}
+
 TEST(MemoryEngine, NothingIsLeftWhenSnapshotsEndInAnyOrder) {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     Random random(seed);
