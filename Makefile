@@ -11,7 +11,7 @@ DOCKER_IMAGE ?= cartwheel
 
 BUILD_PACKAGES := g++ cmake ninja-build pkg-config ccache libuv1-dev liblmdb-dev libxxhash-dev \
   libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev libroaring-dev libssl-dev \
-  libluajit-5.1-dev lua-cjson-dev
+  libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev
 RUN_PACKAGES := redis-tools
 TEST_PACKAGES := openssl iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools python3-redis libfaketime
 CLANG_PACKAGES := clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev llvm-19
@@ -33,7 +33,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
   docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak soak-outage \
   loss upgrade-test watch-test package-test docker-test docker-upgrade-test kubernetes-test bench bench-applications \
   bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction \
-  bench-migration bench-regions bench-dynamo bench-census
+  bench-migration bench-regions bench-dynamo bench-census bench-backup backup-test
 
 help:
 	@sed -nE 's/^##@ (.*)/\n\1/p; s/^bench-([a-z]+):.*## /    WHAT=\1\t/p; s/^([a-z-]+):.*## /  \1\t/p' Makefile | \
@@ -261,6 +261,14 @@ upgrade-test: server ## three nodes of RELEASE (0.3, 0.2 or 0.1) become nodes of
 	done
 	@python3 tests/bench/upgrade.py $(EARLIER:%=build/of-%/build/cartwheel-server)
 
+# The program of SeaweedFS, an S3 server. If it is missing, micromamba installs it from conda-forge.
+WEED ?= $(CURDIR)/build/seaweedfs/bin/weed
+backup-test: server ## backups under load, in a directory and in S3, while nodes, disks and the bucket are lost
+	@.ci/install-packages curl iproute2 redis-tools python3-redis
+	@redis-compat/setup
+	@[ -x "$(WEED)" ] || micromamba create -qy -p "$(CURDIR)/build/seaweedfs" -c conda-forge seaweedfs
+	@WEED="$(WEED)" unshare -rn sh -c 'ip link set lo up && /usr/bin/python3 -B tests/process/backup_long_test.py -v'
+
 watch-test: server ## the console in Chromium and the alerts in Prometheus, while nodes die and join
 	@.ci/install-packages chromium chromium-driver prometheus python3-selenium python3-redis redis-tools openssl
 	@/usr/bin/python3 -B tests/process/watch_test.py
@@ -340,6 +348,10 @@ bench-eviction: server ## hit rates of a full cache beside redis-server, one nod
 bench-migration: server ## a million keys from a Redis under load into three nodes and back; speed beside Redis
 	@.ci/install-packages redis-tools python3-redis
 	@/usr/bin/python3 -B tests/bench/migration.py $(BENCH)
+
+bench-backup: server ## a full backup and a restore of a million keys, and the p99 of clients meanwhile
+	@.ci/install-packages redis-tools python3-redis
+	@/usr/bin/python3 -B tests/bench/backup.py $(BENCH)
 
 bench-regions: server ## two regions over a long link: latency, a cut, a thin link, a lost region; takes root
 	@.ci/install-packages iproute2 python3-redis

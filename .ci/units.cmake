@@ -11,9 +11,10 @@ set(UNIT_STARTS
   cluster/members/membership cluster/members/peer
   cluster/repair/p
   cluster/replica/page_m
+  server/backup/d
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
-  server/core/i server/core/room server/core/sp
+  server/core/bl server/core/i server/core/room server/core/sp
   server/ops/l server/ops/stream
   server/shell/uv_p
   server/transfer/n

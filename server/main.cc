@@ -31,6 +31,7 @@
 #include "server/peers/ignored_options.h"
 #include "server/peers/membership_driver.h"
 #include "server/shell/background.h"
+#include "server/shell/backup_tools.h"
 #include "server/shell/check_data.h"
 #include "server/shell/running_mark.h"
 #include "server/shell/supervisor.h"
@@ -422,6 +423,8 @@ int Main(std::span<const std::string> args) {
       (report.exit_code == 2 ? std::cerr : std::cout) << report.text;
       return report.exit_code;
     }
+    case CommandLine::Action::kCheckBackup: return CheckBackup(*command_line, ReadClocks);
+    case CommandLine::Action::kExportBackup: return ExportBackup(*command_line, ReadClocks);
     case CommandLine::Action::kServe: break;
   }
   return Serve(*command_line, args);

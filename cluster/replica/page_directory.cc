@@ -92,7 +92,7 @@ auto EntryFrom(Entries& entries, ItemPlace place) {
 
 // ---- stored
 
-bool PageDirectory::Load(storage::Engine& engine, std::string_view root, uint64_t stamp) {
+bool PageDirectory::Load(storage::Reader& engine, std::string_view root, uint64_t stamp) {
   const std::string first(ChunkKey(root, 0).get());
   const std::string prefix = first.substr(0, kChunkNumberAt);
   const auto cursor = engine.NewCursor(storage::Keyspace::kMeta);

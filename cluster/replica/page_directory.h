@@ -38,7 +38,7 @@ class PageDirectory {
   // Loads the directory of the collection whose root has the store key `root`. Every entry gets
   // `stamp`. Returns false, and leaves the directory empty, if none is stored or a chunk is
   // damaged.
-  bool Load(storage::Engine& engine, std::string_view root, uint64_t stamp);
+  bool Load(storage::Reader& engine, std::string_view root, uint64_t stamp);
   // Stores the chunks that have changed. A directory without pages is stored as one empty chunk,
   // which stays until Erase is called.
   void Save(storage::Engine& engine, std::string_view root);

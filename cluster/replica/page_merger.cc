@@ -28,6 +28,11 @@ void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
   LargeCollection& large = *(merger.large_ = &pages.Open(record, /*is_new=*/true));
   for (const Page& page : items) merger.MergePage(page);
   std::string store_key;
+  // The pages replace all items that the key has ever had, also where they leave a gap.
+  for (const Type type : std::span(kCollectionTypes).first(kQuarters)) {
+    EncodePageKey(large.store_key, QuarterOf(type), store_key);
+    pages.records().TellWatcher(store_key);
+  }
   for (const auto* page = large.directory.From(kFirstPlace); page != nullptr;
        page = large.directory.Behind(page->range)) {
     EncodePageKey(large.store_key, page->range, store_key);

@@ -217,6 +217,7 @@ void RecordStore::EditExpiry(StoredRecord& record, const Element* expiry) {
 // The record is encoded before anything is written to the engine, because the bytes of its versions
 // may be views into the engine, which a write invalidates.
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
+  TellWatcher(record.store_key);
   open_keys_.BeforeChange(*engine_, record.store_key);
   const bool is_packed = !record.packed.empty();
   if (!is_packed) DropExpired(record.container, now_ms);
@@ -241,6 +242,7 @@ void RecordStore::SaveSpliced(StoredRecord& record, std::span<const storage::Spl
   Container& container = record.container;
   DropExpired(container, now_ms);
   if (container.IsDeleted()) return void(Save(record, now_ms));
+  TellWatcher(record.store_key);
   if (trees_.Follows(record.partition())) NoteChange(record, DigestNow(record));
   const std::string_view value = std::exchange(container.versions[0].bytes, {});
   std::string& head = edited_;
@@ -332,6 +334,7 @@ void RecordStore::PutEdited(const StoredRecord& record) {
 
 void RecordStore::Erase(const StoredRecord& record) {
   if (record.state == StoredRecord::State::kAbsent) return;
+  TellWatcher(record.store_key);
   open_keys_.BeforeChange(*engine_, record.store_key);
   NoteChange(record, 0);
   MoveExpiry(record, kNoExpiry);
@@ -410,6 +413,7 @@ bool RecordStore::EraseDatabase(Database database, bool has_pages) {
     EraseAll();
     return true;
   }
+  if (watcher_ != nullptr) watcher_->BeforeFlush(database);
   trees_.DropAll();
 
   // Collect the slots first and delete afterwards, because a write invalidates the walk's cursor.
@@ -435,6 +439,7 @@ bool RecordStore::EraseDatabase(Database database, bool has_pages) {
 }
 
 void RecordStore::EraseAll() {
+  if (watcher_ != nullptr) watcher_->BeforeFlush(std::nullopt);
   engine_->DeleteRange(Keyspace::kData, {}, {});
   expiries_.RemoveAll();
   field_expiries_.RemoveAll();

@@ -26,6 +26,7 @@
 #include "cluster/replica/losses.h"
 #include "cluster/replica/open_keys.h"
 #include "cluster/replica/ownership.h"
+#include "cluster/replica/record_watcher.h"
 #include "cluster/replica/tombstones.h"
 #include "cluster/replica/trees.h"
 #include "cluster/replica/vnodes.h"
@@ -211,6 +212,11 @@ class RecordStore {
   BlockRecords& block_records() { return block_records_; }
   ChangeFeed& feed() { return feed_; }
   OpenKeys& open_keys() { return open_keys_; }
+  // `watcher` may be nullptr. Otherwise it must live until the next call.
+  void SetWatcher(RecordWatcher* watcher) { watcher_ = watcher; }
+  void TellWatcher(std::string_view store_key) {
+    if (watcher_ != nullptr) watcher_->BeforeChange(store_key);
+  }
   // While `is_restoring` is true, Save works on a full disk too. An undo sets it, because an undo
   // saves only records that were stored before.
   void SetRestoring(bool is_restoring) { is_restoring_ = is_restoring; }
@@ -257,6 +263,7 @@ class RecordStore {
   Ownership ownership_;
   ChangeFeed feed_;
   OpenKeys open_keys_;
+  RecordWatcher* watcher_ = nullptr;
   bool is_restoring_ = false;
   PartitionSet keeps_deletions_;
   PartitionSet holds_earlier_;

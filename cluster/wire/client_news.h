@@ -316,4 +316,15 @@ constexpr MessageKind<ReportTalk> KindOf(MessageType<79>) {
   return {"ReportTalk", Taker::kServer};
 }
 
+// A message about a moment or a backup. server/moment/moment_messages.h defines its bytes.
+struct MomentTalk {
+  std::string_view bytes{};
+
+  static void Fields(auto& io, auto& m) { io.Bytes(m.bytes); }
+  bool operator==(const MomentTalk&) const = default;
+};
+constexpr MessageKind<MomentTalk> KindOf(MessageType<89>) {
+  return {"MomentTalk", Taker::kServer};
+}
+
 }  // namespace cartwheel::cluster

@@ -63,6 +63,13 @@ void Holds::Erase(KeyMap<Holder>::iterator held) {
   ++releases_;
 }
 
+bool Holds::AwaitsMoment(const CoordinatedCall& call) {
+  if (call.step != nullptr && (call.step->settles() || call.step->kind == StepKind::kRenew))
+    return false;
+  awaiting_moment_.push_back(call.id);
+  return true;
+}
+
 bool Holds::MeetsBlock(const cluster::KeyRef& ref) const {
   return held_.contains(ref) || records_.IntentOn(ref) != IntentState::kNone ||
          std::ranges::any_of(pattern_keys_,
@@ -156,6 +163,7 @@ CallStage Holds::Await(const cluster::KeyRef& ref, BlockAge age, CallId call) {
 
 std::vector<CallId> Holds::TakeDue(cluster::Time now) {
   std::vector<CallId> due;
+  if (!holds_all_) due.swap(awaiting_moment_);
   for (; NextDeadline() <= now.monotonic_us; polling_.pop_front())
     due.push_back(polling_.front().second);
   const uint64_t changes = releases_ + records_.changes();

@@ -50,10 +50,16 @@ class Holds {
   const KeyMap<Holder>& held() const { return held_; }
   size_t records() const { return records_.all().size(); }
 
+  // While `holds_all` is true, a moment (docs/moments.md) holds all keys. Only the steps that end
+  // blocks go on.
+  void HoldAll(bool holds_all) { holds_all_ = holds_all; }
+
   // ---- calls. Each check returns nullopt if the call may go on, and otherwise its next stage.
 
   bool IsFree(const cluster::KeyRef& ref) const { return is_idle() || !MeetsBlock(ref); }
   std::optional<CallStage> CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
+    if ((holds_all_ || !awaiting_moment_.empty()) && AwaitsMoment(call))
+      return CallStage::kAwaitsBlock;
     return is_idle() ? std::nullopt : CheckKeys(call, now);
   }
   // A read heeds only intents, since a block without them has not committed.
@@ -67,6 +73,7 @@ class Holds {
 
  private:
   bool is_idle() const { return held_.empty() && !records_.has_intents(); }
+  bool AwaitsMoment(const CoordinatedCall& call);
   bool MeetsBlock(const cluster::KeyRef& ref) const;
   std::vector<StoredKey> OverlappingKeys(const CoordinatedCall& call) const;
   void AddCoveredKeys(const cluster::KeyRef& pattern_key, uint64_t block,
@@ -84,6 +91,8 @@ class Holds {
   KeyMap<std::set<std::pair<BlockAge, CallId>>> waiting_;
   // The calls that wait for an intent at another owner, each with the time of its next read.
   std::deque<std::pair<int64_t, CallId>> polling_;
+  bool holds_all_ = false;
+  std::vector<CallId> awaiting_moment_;
   uint64_t releases_ = 0;
   uint64_t looked_at_ = 0;  // `releases_` plus BlockRecords::changes, at the last TakeDue
 };

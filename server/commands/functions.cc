@@ -120,11 +120,7 @@ void FunctionList(CommandContext& context, BlockRunner& blocks) {
 }
 
 void FunctionDump(CommandContext& context, BlockRunner& blocks) {
-  std::vector<std::string_view> codes;
-  if (const FunctionLibraries* const loaded = Loaded(blocks)) {
-    for (const auto& [name, library] : loaded->all()) codes.push_back(library.code);
-  }
-  context.reply.Bulk(EncodeFunctionsDump(codes));
+  context.reply.Bulk(DumpOfFunctions(blocks));
 }
 
 void FunctionRestore(CommandContext& context, const Config& config, SharedFunctions& functions) {

@@ -4,8 +4,10 @@
 #include <string_view>
 
 #include "cluster/replica/replica.h"
+#include "server/backup/backup_question.h"
 #include "server/client/clients.h"
 #include "server/config/config.h"
+#include "server/core/backups.h"
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
 #include "server/core/lifecycle.h"
@@ -135,6 +137,27 @@ void AddImportInfo(const Parts& parts, InfoText& text) {
   for (const auto& [what, count] : status.counts.left_out)
     text.Add("import_left_out_" + what, count);
   text.Add("import_error", status.error);
+}
+
+void AddBackupInfo(const Parts& parts, Now now, InfoText& text) {
+  if (parts.config.backup.empty()) return;
+  const BackupStatus& status = parts.backups.status();
+  const auto writer = WriterOfBackups(parts.member);
+  text.Section("Backup");
+  text.Add("backup_age_seconds", parts.backups.AgeSeconds(now));
+  text.Add("backup_last_time", status.covered_ms / 1000);
+  text.Add("backup_last_full_time", status.full_ms / 1000);
+  text.Add("backup_writer", writer ? parts.member.AddressOf(*writer) : "");
+  text.Add("backup_waiting_bytes", status.waiting_bytes);
+  text.Add("backup_failing", status.error.empty() ? 0 : 1);
+  text.Add("backup_error", status.error);
+  if (const Progress* const progress = parts.backups.backup_progress())
+    text.Add("backup_percent", 100 * progress->share(), 1);
+  if (const Progress* const progress = parts.backups.restore_progress()) {
+    text.Add("restore_step", progress->what());
+    text.Add("restore_percent", 100 * progress->share(), 1);
+    text.Add("restore_seconds_left", progress->SecondsLeft().value_or(-1));
+  }
 }
 
 }  // namespace cartwheel::server

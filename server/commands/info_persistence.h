@@ -16,4 +16,7 @@ void AddPersistenceInfo(const Parts& parts, Now now, InfoText& text);
 // The section Import; nothing before the first import.
 void AddImportInfo(const Parts& parts, InfoText& text);
 
+// The section Backup; nothing without the option `backup`.
+void AddBackupInfo(const Parts& parts, Now now, InfoText& text);
+
 }  // namespace cartwheel::server

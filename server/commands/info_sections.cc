@@ -535,6 +535,7 @@ constexpr Section kSections[] = {
     {"antientropy", AddAntiEntropy, true},
     {"eviction", AddEviction, true},
     {"import", [](InfoContext& info) { AddImportInfo(info.parts, info.text); }, true},
+    {"backup", [](InfoContext& info) { AddBackupInfo(info.parts, info.now, info.text); }, true},
 };
 
 bool IsWanted(const Section& section, std::span<const std::string_view> wanted) {

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "server/config/backup_location.h"
 #include "server/config/cluster_config.h"
 #include "server/config/config.h"
 #include "server/config/config_file.h"
@@ -105,6 +106,12 @@ class WordSorter {
   bool wants_directory_ = false;  // of --check-data
 };
 
+// Returns kServe for any other name.
+Action BackupActionOf(std::string_view name) {
+  if (name == "check-backup") return Action::kCheckBackup;
+  return name == "export-backup" ? Action::kExportBackup : Action::kServe;
+}
+
 // All that is wrong at once, one error a line.
 Result ReadSources(const Words& words, ConfigReader& reader, Config& config) {
   std::string errors;
@@ -123,7 +130,7 @@ Result ReadSources(const Words& words, ConfigReader& reader, Config& config) {
     note(reader.ReadText(*text, "standard input"));
   }
   for (std::vector<std::string> option : words.options) {
-    if (option[0] == "import") continue;
+    if (option[0] == "import" || BackupActionOf(option[0]) != Action::kServe) continue;
     // As in Redis `--save` alone is `--save ""`.
     if (option.size() == 1 && option[0] == "save") option.emplace_back();
     note(reader.ReadOption(option, "command line: --"));
@@ -131,6 +138,8 @@ Result ReadSources(const Words& words, ConfigReader& reader, Config& config) {
   note(reader.Finish());
   if (!errors.empty()) return std::unexpected(errors);
   if (Result read = ReadSecretFiles(config); !read) return read;
+  if (auto location = ParseBackupLocation(config.backup); !location)
+    return std::unexpected("backup: " + location.error());
   // What no option says alone.
   if (auto cluster = ClusterConfigOf(config); !cluster) return std::unexpected(cluster.error());
   return CheckLocalNodes(config);
@@ -149,6 +158,10 @@ std::expected<CommandLine, std::string> ParseCommandLine(std::span<const std::st
   // A directory that is named needs no configuration, which may be as broken as the data.
   if (!line.data_to_check.empty()) return line;
   for (const std::vector<std::string>& option : words.options) {
+    if (const Action action = BackupActionOf(option[0]); action != Action::kServe) {
+      line.action = action;
+      line.backup_words.assign(option.begin() + 1, option.end());
+    }
     if (option[0] != "import") continue;
     if (option.size() != 2 || option[1].empty() || !line.to_import.empty())
       return std::unexpected("command line: --import takes one file or directory");

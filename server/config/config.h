@@ -108,7 +108,10 @@ struct Config {
   // Storage.
   std::string dir = "./data";
   RdbFormat rdb_format = RdbFormat::kRedis70;
-  std::string rdb_file;  // "": SAVE and BGSAVE flush
+  std::string rdb_file;           // "": SAVE and BGSAVE flush
+  std::string backup;             // as in backup_location.h; "" for no backups
+  int64_t backup_keep = 604'800;  // seconds, as is the next
+  int64_t backup_full_interval = 21'600;
   int databases = 16;
   bool appendonly = true;  // false only together with save ""
   bool appendonly_given = false;
@@ -254,10 +257,19 @@ std::string_view NameOf(EvictionPolicy policy);
 
 // What the command line asked for.
 struct CommandLine {
-  enum class Action : uint8_t { kServe, kHelp, kVersion, kCheckConfig, kCheckData };
+  enum class Action : uint8_t {
+    kServe,
+    kHelp,
+    kVersion,
+    kCheckConfig,
+    kCheckData,
+    kCheckBackup,
+    kExportBackup
+  };
   Action action = Action::kServe;
-  std::string data_to_check;  // of kCheckData
-  std::string to_import;      // --import
+  std::string data_to_check;              // of kCheckData
+  std::string to_import;                  // --import
+  std::vector<std::string> backup_words;  // behind --check-backup or --export-backup
   Config config;
   // Options of Redis that were accepted though they have no effect here, to be logged at start.
   std::vector<std::string> ignored;

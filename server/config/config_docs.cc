@@ -34,6 +34,8 @@ option. Sizes are bytes and take `k`, `m`, `g` (powers of 1000) and `kb`, `mb`, 
 constexpr std::string_view kUsage = R"(Usage: cartwheel-server [FILE] [--option value ...] [-]
        cartwheel-server --check-config [FILE] [--option value ...]
        cartwheel-server [FILE] --check-data [DIR]
+       cartwheel-server --check-backup LOCATION
+       cartwheel-server --export-backup LOCATION RDB TIME [DB n] [MATCH pattern]
        cartwheel-server -h | --help
        cartwheel-server -v | --version
 
@@ -42,6 +44,8 @@ of the command line override both. Without any, the server listens on
 127.0.0.1:6379 and keeps its data in ./data.
 --check-data reads a data directory that no server uses, and says what is
 damaged in it. The exit status is 0 (sound), 1 (damaged) or 2 (not checked).
+--check-backup does the same for a backup. --export-backup writes its keys of
+one time as an RDB file.
 --import PATH loads Redis's RDB file or appendonlydir into a server without
 keys, and then serves.
 

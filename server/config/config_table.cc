@@ -193,6 +193,15 @@ constexpr Option kOptions[] = {
     {"rdb-format", kStorage, kAnyTime, ChoiceField<RdbFormat>{&Config::rdb_format, kRdbFormats},
      "The server for which exports and DUMP are made. It matters only for hashes whose fields "
      "expire, and for streams with a text of 16,378 or 2,097,146 bytes."},
+    {"backup", kStorage, kAtStart, TextField{&Config::backup, kPath},
+     "Where the cluster writes its backups: a directory that all nodes share, s3://BUCKET/PREFIX, "
+     "or "
+     "https://HOST/BUCKET/PREFIX. Empty: no backups."},
+    {"backup-keep", kStorage, kAnyTime, NumberField<int64_t>{&Config::backup_keep, 1, INT32_MAX},
+     "For how many seconds back any time can be restored. Older backups are deleted."},
+    {"backup-full-interval", kStorage, kAnyTime,
+     NumberField<int64_t>{&Config::backup_full_interval, 1, INT32_MAX},
+     "Seconds between two full backups. The changes in between are written every few seconds."},
     {"databases", kStorage, kAtStart, Int{&Config::databases, 1, 16},
      "Databases that SELECT can choose from."},
     {"appendonly", kStorage, kAnyTime, AppendOnlyField{},

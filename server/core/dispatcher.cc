@@ -7,6 +7,7 @@
 #include "server/calls/calls.h"
 #include "server/client/clients.h"
 #include "server/core/access_control.h"
+#include "server/core/backups.h"
 #include "server/core/block_runner.h"
 #include "server/core/client_words.h"
 #include "server/core/lifecycle.h"
@@ -269,7 +270,9 @@ Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
   }
   if (session.transaction.is_open && !command->HasTrait(kNotQueued)) {
     Enqueue(session, *command, args);
-  } else if (parts_.calls.HoldIfNeeded(session, *command, args)) {
+  } else if (parts_.calls.HoldIfNeeded(session, *command, args) ||
+             (!parts_.config.backup.empty() &&
+              parts_.backups.HoldIfFlush(session, *command, now))) {
     return Fate::kStays;
   } else {
     RunCommand(session, *command, args, now);

@@ -6,8 +6,13 @@
 #include <fmt/format.h>
 
 #include "cluster/base/rendezvous.h"
+#include "server/core/block_runner.h"
+#include "server/core/shared_functions.h"
 #include "server/peers/node_driver.h"
 #include "server/text/log.h"
+#include "server/transfer/growing_file.h"
+#include "server/transfer/moment_export.h"
+#include "server/transfer/scan_export.h"
 
 namespace cartwheel::server {
 namespace {
@@ -17,16 +22,45 @@ constexpr std::string_view kTooManyExports = "too many exports run on this node;
 
 }  // namespace
 
-Exporter::Job::Job(Exporter& exporter, bool with_keys, const std::function<void(StoredKey)>& note,
-                   Now now)
-    : client(exporter.server_, "export", now),
-      rdb({.databases = with_keys ? exporter.config_.databases : 0,
-           .owners = exporter.member_.default_levels().r,
-           .format = note ? RdbFormat::kRedis70 : exporter.config_.rdb_format,
-           .note_field_expiries = note}),
-      progress("exporting", now.monotonic_us),
-      complete_us(now.monotonic_us) {
-  exporter.Wake();
+struct Exporter::Job {
+  Job(Exporter& exporter, bool with_keys, const std::function<void(StoredKey)>& note, Now now)
+      : rdb({EncodingsOf(exporter.config_), note}, DumpOfFunctions(exporter.blocks_)),
+        progress("exporting", now.monotonic_us),
+        has_room_us(now.monotonic_us) {
+    const Member& member = exporter.post_.member();
+    if (!with_keys) {
+      rdb.End();
+    } else if (member.has_peers() && !member.node().routing().MaySpan()) {
+      keys = std::make_unique<ScanExport>(exporter.dialer_, member, exporter.config_.databases);
+    } else {
+      keys = std::make_unique<MomentExport>(exporter.post_);
+    }
+    exporter.Wake();
+  }
+
+  RdbWriter rdb;
+  std::unique_ptr<KeyExport> keys;
+  Progress progress;
+  Caller caller;
+  SessionId replica = 0;  // instead of a caller
+  std::optional<GrowingFile> file;
+  std::string mark;     // that ends the reply to SYNC
+  int64_t has_room_us;  // when the client or the disk last kept up
+};
+
+Exporter::Exporter(Dialer& dialer, const Config& config, PostOffice& post,
+                   const BlockRunner& blocks, Clients& clients, uint64_t seed)
+    : dialer_(dialer),
+      config_(config),
+      post_(post),
+      blocks_(blocks),
+      clients_(clients),
+      random_state_(seed) {}
+
+Exporter::~Exporter() = default;
+
+const Progress* Exporter::progress() const {
+  return jobs_.empty() ? nullptr : &jobs_.front().progress;
 }
 
 std::string Exporter::SendTo(Session& client, Now now) {
@@ -86,23 +120,17 @@ void Exporter::Work(Now now) {
 // Returns nullopt until the job is over; then why it has failed, or "".
 std::optional<std::string> Exporter::Continue(Job& job, Now now) {
   constexpr size_t kMostWaiting = 4UL << 20;
-  constexpr int64_t kPatienceUs = 10'000'000;
+  constexpr int64_t kPatienceUs = 600'000'000;  // all nodes keep old records meanwhile
   Session* const client = ClientOf(job);
   if (!job.file && client == nullptr) return "its client is gone";
-  if (std::string why = job.client.WhyClosed(); !why.empty()) return why;
-  // Owners that are being filled would list too few keys.
-  const bool is_complete =
-      !member_.has_peers() || member_.node().CountCopies(member_.default_levels()).least > 0;
-  if (is_complete) job.complete_us = now.monotonic_us;
-  if (now.monotonic_us - job.complete_us > kPatienceUs)
-    return "some partitions have no complete copy that this node can reach";
-  std::string bytes;
-  if ((job.file ? job.file->waiting_bytes() : client->unsent_bytes()) < kMostWaiting) {
-    bytes = job.rdb.OnReplies(job.client.TakeReplies(now));
-    if (!job.rdb.error().empty()) return job.rdb.error();
-    if (is_complete) job.client.Send(job.rdb.TakeRequests(now.monotonic_us), now);
+  if (!job.rdb.is_done() &&
+      (job.file ? job.file->waiting_bytes() : client->unsent_bytes()) < kMostWaiting) {
+    job.has_room_us = now.monotonic_us;
+    if (std::string why = job.keys->Work(job.rdb, job.progress, now); !why.empty()) return why;
   }
-  job.progress.Update(job.rdb.keys(), job.rdb.keys_expected(), now.monotonic_us);
+  if (now.monotonic_us - job.has_room_us > kPatienceUs)
+    return "its bytes have not been taken for ten minutes";
+  std::string bytes = job.rdb.Take();
   if (job.file) return job.file->Write(bytes, job.rdb.is_done());
   if (job.rdb.is_done()) bytes += job.mark;
   client->replies.Append(bytes);

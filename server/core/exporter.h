@@ -11,17 +11,19 @@
 #include "server/core/own_client.h"
 #include "server/peers/member.h"
 #include "server/text/progress.h"
-#include "server/transfer/growing_file.h"
-#include "server/transfer/rdb_export.h"
+#include "server/transfer/source_link.h"
 
 namespace cartwheel::server {
 
+class BlockRunner;
+class PostOffice;
+
 class Exporter {
  public:
-  // All references outlive it. An export reads as a client of `server`.
-  Exporter(Server& server, const Config& config, const Member& member, Clients& clients,
-           uint64_t seed)
-      : server_(server), config_(config), member_(member), clients_(clients), random_state_(seed) {}
+  // All references outlive it.
+  Exporter(Dialer& dialer, const Config& config, PostOffice& post, const BlockRunner& blocks,
+           Clients& clients, uint64_t seed);
+  ~Exporter();
 
   // Returns why it cannot be done, or "". Then the file is the client's reply.
   std::string SendTo(Session& client, Now now);
@@ -42,29 +44,19 @@ class Exporter {
   bool is_saving() const;
   int64_t saved_unix_ms() const { return saved_unix_ms_; }  // 0: not since the start
   const std::string& save_error() const { return save_error_; }
-  const Progress* progress() const { return jobs_.empty() ? nullptr : &jobs_.front().progress; }
+  const Progress* progress() const;  // or nullptr
 
  private:
-  struct Job {
-    Job(Exporter& exporter, bool with_keys, const std::function<void(StoredKey)>& note, Now now);
-
-    OwnClient client;
-    RdbExport rdb;
-    Progress progress;
-    Caller caller;
-    SessionId replica = 0;  // instead of a caller
-    std::optional<GrowingFile> file;
-    std::string mark;     // that ends the reply to SYNC
-    int64_t complete_us;  // when each partition last had a complete copy within reach
-  };
+  struct Job;
 
   Session* ClientOf(const Job& job) const;
   std::optional<std::string> Continue(Job& job, Now now);
   void End(Job& job, const std::string& error, Now now);
 
-  Server& server_;
+  Dialer& dialer_;
   const Config& config_;
-  const Member& member_;
+  PostOffice& post_;
+  const BlockRunner& blocks_;
   Clients& clients_;
   uint64_t random_state_;
   int64_t due_us_ = INT64_MAX;

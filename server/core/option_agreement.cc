@@ -12,6 +12,9 @@ namespace {
 // Limits such as maxmemory follow the machine, and may differ.
 constexpr std::string_view kOptionsThatAgree[] = {"appendfsync",
                                                   "appendonly",
+                                                  "backup",
+                                                  "backup-full-interval",
+                                                  "backup-keep",
                                                   "cluster-allow-reads-when-down",
                                                   "cluster-auto-commit",
                                                   "cluster-redirect",

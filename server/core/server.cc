@@ -7,8 +7,10 @@
 #include "cluster/wire/message_codec.h"
 #include "server/calls/local_calls.h"
 #include "server/client/client_eviction.h"
+#include "server/core/backups.h"
 #include "server/core/spanning_blocks.h"
 #include "server/execute/stored_items.h"
+#include "server/moment/moments.h"
 #include "server/peers/node_driver.h"
 #include "server/tags/tag_work.h"
 #include "storage/mutation.h"
@@ -54,13 +56,19 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       dispatcher_(parts_, invoker_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
               now),
+      moments_(std::make_unique<Moments>(member_, replica_, cluster_calls_, options_.seed)),
       transfers_{
           .dialer = {},
           .own_links = OwnLinks(*this),
           .importer = {transfers_.dialer, options_.config, replica_, member_, clients_, lifecycle_},
           .inspector = Inspector(clients_),
-          .exporter = {*this, options_.config, member_, clients_, options_.seed},
+          .exporter = {transfers_.dialer, options_.config, moments_->post(), blocks_, clients_,
+                       options_.seed},
           .replicas = {options_.config, replica_, member_, clients_, audience_, key_news_}},
+      backups_(std::make_unique<Backups>(
+          Backups::Parts{options_.config, member_, replica_.engine(), *moments_, clients_, blocks_,
+                         access_, transfers_},
+          options_.seed, now)),
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
       sentinel_(options_.config, member_, clients_),
@@ -79,7 +87,8 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
              member_,   access_,         tls_,           lifecycle_,      pauses_,
              room_,     *calls_,         cluster_calls_, blocks_,         functions_,
              scripts_,  transactions_,   upkeep_,        saves_,          transfers_,
-             audience_, shared_options_, sentinel_,      option_changes_, oversight_} {
+             audience_, shared_options_, sentinel_,      option_changes_, oversight_,
+             *backups_} {
   executor_.TellEvents(clients_.notifications());
   ConfigurePages(options_.config, replica_);
 }
@@ -98,8 +107,7 @@ std::unique_ptr<TagWork> Server::NewTagWork() {
   const TagWork::Parts parts{options_.config,    member_,
                              replica_,           *cluster_calls_,
                              spanning_->calls(), spanning_->samples()};
-  const auto exports = [this] { return transfers_.exporter.progress() != nullptr; };
-  return std::make_unique<TagWork>(parts, exports, options_.seed);
+  return std::make_unique<TagWork>(parts, options_.seed);
 }
 
 BlockSession::Parts Server::PartsOfBlocks() {
@@ -160,6 +168,7 @@ void Server::PeerUp(cluster::NodeId peer, Now now) {
   audience_.PeerUp(peer);
   oversight_.PeerUp(peer);
   sentinel_.PeerUp(peer);
+  backups_->PeerUp(peer);
   key_news_.OnLink();
   member_.AfterPeerUp(now);
 }
@@ -172,6 +181,7 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   spanning_->branches().PeerDown(peer);
   audience_.PeerDown(peer, now);
   oversight_.PeerDown(peer);
+  moments_->post().PeerDown(peer);
   scripts_.long_scripts().PeerDown(peer);
   key_news_.OnLink();
   traces_.FollowAudience();
@@ -209,6 +219,8 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
     if (const auto* const port = told ? std::get_if<SentinelPort>(&*told) : nullptr)
       return sentinel_.LearnPort(peer, static_cast<uint16_t>(port->port));
     if (told) oversight_.OnTalk(peer, *std::move(told), now);
+  } else if (const auto* const moment = std::get_if<cluster::MomentTalk>(&message)) {
+    moments_->post().Receive(peer, moment->bytes);
   } else if (tags_ != nullptr) {
     tags_->OnMessage(peer, message);
   }
@@ -249,6 +261,7 @@ std::string Server::TakePeerOutput(cluster::NodeId peer) {
 void Server::Tick(Now now) {
   upkeep_.TickEngine(now);
   transfers_.Tick(now);
+  if (now.monotonic_us >= backups_->due_us()) backups_->Work(now);
   pauses_.Tick(now);
   member_.Tick(now);
   calls_->Tick(now);
@@ -278,7 +291,7 @@ int64_t Server::NextDeadline() const {
   if (blocks_.paused()) return 0;
   return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
                    member_.NextDeadline(), calls_->NextDeadline(), audience_.NextDeadline(),
-                   pauses_.NextDeadline(),
+                   pauses_.NextDeadline(), moments_->NextDeadline(), backups_->due_us(),
                    spanning_ == nullptr ? INT64_MAX : spanning_->NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
 }
@@ -288,7 +301,9 @@ int64_t Server::NextDeadline() const {
 void Server::EndTurn(Now now) {
   AdvanceCalls(now);
   if (member_.tagging().change) tags_->Work(now);
+  moments_->BeforeCommit(now);
   const auto committed = Commit(now);
+  moments_->AfterCommit(committed ? nullptr : &committed.error(), blocks_.paused(), now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
   option_changes_.FollowCopies();
   key_news_.Committed(committed.has_value());
@@ -299,7 +314,10 @@ void Server::EndTurn(Now now) {
   lifecycle_.Drain(blocks_.paused(), now);
   room_.EndTurn(now);
   upkeep_.WatchWritesWait(now);
-  if (clients_.EndTurn(now)) transfers_.Wake();
+  if (const bool has_replies = clients_.EndTurn(now); moments_->post().TakeNews() || has_replies) {
+    transfers_.Wake();
+    backups_->Wake();
+  }
   if (member_.has_peers()) audience_.SetFull(room_.IsOutOfMemory());
   audience_.EndTurn();
   traces_.EndTurn();

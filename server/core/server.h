@@ -49,6 +49,7 @@
 
 namespace cartwheel::server {
 
+class Moments;
 class TagWork;
 
 class Server {
@@ -141,7 +142,9 @@ class Server {
   Transactions transactions_;
   Dispatcher dispatcher_;
   Upkeep upkeep_;
+  std::unique_ptr<Moments> moments_;
   Transfers transfers_;
+  std::unique_ptr<Backups> backups_;
   Saves saves_;
   Sentinel sentinel_;
   std::unique_ptr<TagWork> tags_;  // if the members can change

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "server/execute/library_format.h"
+#include "server/ops/redis_dump.h"
 #include "server/peers/node_driver.h"
 #include "server/text/log.h"
 
@@ -134,6 +135,14 @@ void SharedFunctions::OnCommitFailed() {
   register_.Load(engine_, kLibraryPrefix, DecodeLibrary);
   is_outdated_ = true;
   if (!blocks_.paused()) Build();
+}
+
+std::string DumpOfFunctions(const BlockRunner& blocks) {
+  std::vector<std::string_view> codes;
+  if (const ScriptEngine* const engine = blocks.engine()) {
+    for (const auto& [name, library] : engine->functions().all()) codes.push_back(library.code);
+  }
+  return EncodeFunctionsDump(codes);
 }
 
 }  // namespace cartwheel::server

@@ -61,4 +61,7 @@ class SharedFunctions {
   bool has_left_out_ = false;                 // Build could not load a library
 };
 
+// Returns the payload of FUNCTION DUMP.
+std::string DumpOfFunctions(const BlockRunner& blocks);
+
 }  // namespace cartwheel::server

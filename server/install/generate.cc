@@ -144,8 +144,8 @@ std::vector<std::string_view> ChoicesIn(std::string_view description) {
 }
 
 std::string Completion() {
-  std::string names = "--help --version --check-config --check-data";
-  std::string paths = "--check-config|--check-data";
+  std::string names = "--help --version --check-config --check-data --check-backup --export-backup";
+  std::string paths = "--check-config|--check-data|--check-backup|--export-backup";
   std::string choices;
   for (const Option& option : Options()) {
     const std::string description = DescribeField(option.field);

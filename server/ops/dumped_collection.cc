@@ -100,13 +100,6 @@ void DumpIntegerSet(Collection& set, std::string& out) {
   AppendRdbString(EncodeIntset(std::move(integers)), out);
 }
 
-void DumpSet(Collection& set, std::string& out) {
-  AppendRdbObject(RdbObject::kSet, out);
-  AppendRdbLength(set.size(), out);
-  PayloadBudget budget;
-  EachItemOf(set, [&](const Item& item) { budget.Append(item.name, 1, out); });
-}
-
 // ---- sorted sets
 
 // Whole numbers up to 2^62 in all their digits.
@@ -116,47 +109,17 @@ void AddScore(double score, ListpackWriter& listpack) {
   whole ? listpack.AddInteger(static_cast<int64_t>(score)) : listpack.Add(FormatScore(score));
 }
 
-// From the highest score down.
-void DumpSortedSet(Collection& set, std::string& out) {
-  AppendRdbObject(RdbObject::kSortedSet, out);
-  AppendRdbLength(set.size(), out);
-  PayloadBudget budget;
-  set.RangeBack(set.size() - 1, set.size(), [&](const Item& item) {
-    budget.Append(item.name, 1, out);
-    cluster::ByteWriter(out).U64(std::bit_cast<uint64_t>(item.score));
-  });
-}
+// ---- tables
 
-// ---- hashes
-
-void DumpHashForValkey(Collection& hash, std::string& out) {
-  AppendRdbObject(RdbObject::kHashExpiringInValkey, out);
-  AppendRdbLength(hash.size(), out);
-  PayloadBudget budget;
-  EachItemOf(hash, [&](const Item& item) {
-    budget.Append(item.name, 1, out);
-    budget.Append(item.value, 0, out);
-    const bool stays = item.expire_at == cluster::kNoExpiry;
-    cluster::ByteWriter(out).U64(stays ? UINT64_MAX : static_cast<uint64_t>(item.expire_at));
-  });
-}
-
-// Fields that expire need the form of Redis 7.4, which counts their times from the first one.
-void DumpHash(Collection& hash, const EncodingLimits& limits, std::string& out) {
-  const cluster::ExpireAt first = FirstExpiryIn(hash);
-  const bool expires = first != cluster::kNoExpiry;
-  if (expires && limits.has_hashes_of_valkey) return DumpHashForValkey(hash, out);
-  AppendRdbObject(expires ? RdbObject::kHashExpiring : RdbObject::kHash, out);
-  if (expires) cluster::ByteWriter(out).U64(static_cast<uint64_t>(first));
-  AppendRdbLength(hash.size(), out);
-  PayloadBudget budget;
-  EachItemOf(hash, [&](const Item& item) {
-    const bool stays = item.expire_at == cluster::kNoExpiry;
-    if (expires)
-      AppendRdbLength(stays ? 0 : static_cast<uint64_t>(item.expire_at - first + 1), out);
-    budget.Append(item.name, 1, out);
-    budget.Append(item.value, 0, out);
-  });
+// A sorted set begins with its highest score.
+void DumpTable(Collection& items, const EncodingLimits& limits, std::string& out) {
+  const cluster::Type type = items.type();
+  TableDump table(type, type == cluster::Type::kHash ? FirstExpiryIn(items) : cluster::kNoExpiry,
+                  limits);
+  table.Begin(items.size(), out);
+  const auto append = [&](const Item& item) { table.Append(item, out); };
+  type == cluster::Type::kSortedSet ? items.RangeBack(items.size() - 1, items.size(), append)
+                                    : EachItemOf(items, append);
 }
 
 // ---- small hashes and sorted sets
@@ -171,7 +134,7 @@ void DumpSmall(Collection& collection, const EncodingLimits& limits, std::string
     listpack.Add(item.name);
     is_hash ? listpack.Add(item.value) : AddScore(item.score, listpack);
   });
-  if (!fits) return is_hash ? DumpHash(collection, limits, out) : DumpSortedSet(collection, out);
+  if (!fits) return DumpTable(collection, limits, out);
   AppendRdbObject(is_hash ? RdbObject::kHashListpack : RdbObject::kSortedSetListpack, out);
   PayloadBudget().Append(listpack.Finish(), collection.size(), out);
 }
@@ -179,19 +142,50 @@ void DumpSmall(Collection& collection, const EncodingLimits& limits, std::string
 }  // namespace
 
 void AppendDumped(Collection& collection, const EncodingLimits& limits, std::string& out) {
-  const cluster::Type type = collection.type();
   switch (EncodingOf(collection, limits)) {
     case Encoding::kQuicklist: return DumpList(collection, limits.list_size, out);
     case Encoding::kIntset: return DumpIntegerSet(collection, out);
-    case Encoding::kSkiplist: return DumpSortedSet(collection, out);
     case Encoding::kStream:
       return AppendDumpedStream(collection, limits.has_short_back_lengths, out);
-    case Encoding::kListpackEx: return DumpHash(collection, limits, out);
     case Encoding::kListpack: return DumpSmall(collection, limits, out);
-    case Encoding::kHashtable:
-      return type == cluster::Type::kSet ? DumpSet(collection, out)
-                                         : DumpHash(collection, limits, out);
+    case Encoding::kListpackEx:
+    case Encoding::kSkiplist:
+    case Encoding::kHashtable: return DumpTable(collection, limits, out);
   }
+}
+
+TableDump::TableDump(cluster::Type type, cluster::ExpireAt first_expiry,
+                     const EncodingLimits& limits)
+    : first_expiry_(first_expiry) {
+  using enum RdbObject;
+  if (type == cluster::Type::kList) object_ = kList;
+  if (type == cluster::Type::kSet) object_ = kSet;
+  if (type == cluster::Type::kSortedSet) object_ = kSortedSet;
+  if (first_expiry != cluster::kNoExpiry)
+    object_ = limits.has_hashes_of_valkey ? kHashExpiringInValkey : kHashExpiring;
+}
+
+void TableDump::Begin(uint64_t items, std::string& out) const {
+  AppendRdbObject(object_, out);
+  if (object_ == RdbObject::kHashExpiring)
+    cluster::ByteWriter(out).U64(static_cast<uint64_t>(first_expiry_));
+  AppendRdbLength(items, out);
+}
+
+// Redis 7.4 counts the expiries of fields from the first one.
+void TableDump::Append(const Item& item, std::string& out) {
+  using enum RdbObject;
+  const bool stays = item.expire_at == cluster::kNoExpiry;
+  if (object_ == kHashExpiring)
+    AppendRdbLength(stays ? 0 : static_cast<uint64_t>(item.expire_at - first_expiry_ + 1), out);
+  budget_.Append(object_ == kList ? item.value : item.name, 1, out);
+  if (object_ == kSortedSet) {
+    cluster::ByteWriter(out).U64(std::bit_cast<uint64_t>(item.score));
+  } else if (object_ != kList && object_ != kSet) {
+    budget_.Append(item.value, 0, out);
+  }
+  if (object_ == kHashExpiringInValkey)
+    cluster::ByteWriter(out).U64(stays ? UINT64_MAX : static_cast<uint64_t>(item.expire_at));
 }
 
 }  // namespace cartwheel::server

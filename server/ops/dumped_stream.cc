@@ -74,22 +74,15 @@ std::string ListpackOfNode(std::span<const StreamEntry> entries, bool has_short_
 
 void AppendNodes(std::span<const StreamEntry> entries, bool has_short_back_lengths,
                  std::string& out) {
-  constexpr size_t kMostEntries = 100;
-  constexpr size_t kMostBytes = 4096;
   std::string nodes;
   uint64_t count = 0;
   PayloadBudget budget;
   for (; !entries.empty(); ++count) {
-    size_t size = 1;
-    for (size_t bytes = entries[0].fields.size(); size < std::min(entries.size(), kMostEntries);
-         ++size) {
-      bytes += entries[size].fields.size();
-      if (bytes > kMostBytes) break;
+    StreamNodeSize size;
+    while (size.entries < entries.size() && size.Add(entries[size.entries])) {
     }
-    AppendRdbLength(kRawIdBytes, nodes);
-    AppendRawId(entries[0].id, nodes);
-    budget.Append(ListpackOfNode(entries.first(size), has_short_back_lengths), size, nodes);
-    entries = entries.subspan(size);
+    AppendStreamNode(entries.first(size.entries), has_short_back_lengths, budget, nodes);
+    entries = entries.subspan(size.entries);
   }
   AppendRdbLength(count, out);
   out += nodes;
@@ -351,12 +344,33 @@ void DumpedStreamReader::Add(const StreamItem& item) {
 void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out) {
   Stream stream(items);
   const std::vector<StreamEntry> entries = stream.Entries({}, UINT64_MAX);
-  const StreamHead head = stream.head();
   out.push_back(static_cast<char>(RdbObject::kStream2));
   AppendNodes(entries, has_short_back_lengths, out);
-  AppendRdbLength(entries.size(), out);
+  AppendStreamEnd(stream, entries.size(), entries.empty() ? StreamId{} : entries[0].id, out);
+}
+
+bool StreamNodeSize::Add(const StreamEntry& entry) {
+  constexpr size_t kMostEntries = 100;
+  constexpr size_t kMostBytes = 4096;
+  if (entries == kMostEntries || (entries > 0 && bytes + entry.fields.size() > kMostBytes))
+    return false;
+  ++entries;
+  bytes += entry.fields.size();
+  return true;
+}
+
+void AppendStreamNode(std::span<const StreamEntry> entries, bool has_short_back_lengths,
+                      PayloadBudget& budget, std::string& out) {
+  AppendRdbLength(kRawIdBytes, out);
+  AppendRawId(entries[0].id, out);
+  budget.Append(ListpackOfNode(entries, has_short_back_lengths), entries.size(), out);
+}
+
+void AppendStreamEnd(Stream& stream, uint64_t length, StreamId first_id, std::string& out) {
+  const StreamHead head = stream.head();
+  AppendRdbLength(length, out);
   AppendIdAsLengths(head.last_id, out);
-  AppendIdAsLengths(entries.empty() ? StreamId{} : entries[0].id, out);
+  AppendIdAsLengths(first_id, out);
   AppendIdAsLengths(head.max_deleted_id, out);
   AppendRdbLength(head.entries_added, out);
   const std::vector<StreamGroup> groups = stream.Groups();

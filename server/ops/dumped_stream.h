@@ -15,8 +15,10 @@
 
 #include "cluster/record/collection.h"
 #include "cluster/record/elements_change.h"
+#include "server/ops/payload_budget.h"
 #include "server/ops/rdb_objects.h"
 #include "server/ops/rdb_strings.h"
+#include "server/ops/stream.h"
 
 namespace cartwheel::server {
 
@@ -29,6 +31,19 @@ constexpr bool IsStream(RdbObject object) {
 // Appends the form of Redis 7.0, which every later version reads. It lacks the time at which a
 // consumer was last active.
 void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out);
+
+// The parts of that form, for a stream that is not in memory as a whole.
+struct StreamNodeSize {
+  size_t entries = 0;
+  size_t bytes = 0;
+
+  // Returns false, and counts nothing, if the entry has to begin the next node.
+  bool Add(const StreamEntry& entry);
+};
+void AppendStreamNode(std::span<const StreamEntry> entries, bool has_short_back_lengths,
+                      PayloadBudget& budget, std::string& out);
+// Appends all that follows the nodes. Of the entries, `stream` needs only the last one.
+void AppendStreamEnd(Stream& stream, uint64_t length, StreamId first_id, std::string& out);
 
 // Reads what follows `object` up to the end of `in`. With `is_part` these are some of a stream's
 // nodes, and only the last part has what follows them. The error is a reply of redis_dump.h.

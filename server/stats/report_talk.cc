@@ -1,20 +1,15 @@
 #include "server/stats/report_talk.h"
 
-#include <concepts>
 #include <tuple>
 
-#include "cluster/base/byte_fields.h"
+#include "server/stats/talk_fields.h"
 
 namespace cartwheel::server {
-namespace {
 
 // Each struct names its fields once, for both directions.
 auto TalkFields(Sample& it) {
   return std::tie(it.span_ms, it.commands, it.errors, it.hits, it.misses, it.evicted, it.p99_us,
                   it.memory, it.max_memory);
-}
-auto TalkFields(OptionValues::value_type& it) {
-  return std::tie(it.first, it.second);
 }
 auto TalkFields(ToldOptions& it) {
   return std::tie(it.values);
@@ -47,38 +42,6 @@ auto TalkFields(SentinelPort& it) {
 auto TalkFields(Troubles& it) {
   return std::tie(it.faults, it.hints, it.lags);
 }
-
-template <typename T>
-void PutTalk(T& value, cluster::ByteWriter& out) {
-  if constexpr (std::integral<T>) {
-    out.Varint(static_cast<uint64_t>(value));
-  } else if constexpr (std::same_as<T, std::string>) {
-    out.Bytes(value);
-  } else if constexpr (requires { value.size(); }) {
-    out.Varint(value.size());
-    for (auto& each : value) PutTalk(each, out);
-  } else {
-    std::apply([&](auto&... fields) { (PutTalk(fields, out), ...); }, TalkFields(value));
-  }
-}
-
-template <typename T>
-void TakeTalk(T& value, cluster::ByteReader& in) {
-  if constexpr (std::integral<T>) {
-    value = static_cast<T>(in.Varint());
-  } else if constexpr (std::same_as<T, std::string>) {
-    value = in.Bytes();
-  } else if constexpr (requires { value.size(); }) {
-    constexpr uint64_t kMostItems = 4096;
-    uint64_t left = in.Varint();
-    in.Require(left <= kMostItems);
-    for (; left > 0 && in.ok(); --left) TakeTalk(value.emplace_back(), in);
-  } else {
-    std::apply([&](auto&... fields) { (TakeTalk(fields, in), ...); }, TalkFields(value));
-  }
-}
-
-}  // namespace
 
 std::string EncodeTalk(Talk talk) {
   std::string bytes;

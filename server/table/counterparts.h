@@ -17,6 +17,8 @@ struct Counterpart {
 };
 
 inline constexpr Counterpart kCounterparts[] = {
+    {"dyn.backup|now", "bgsave"},
+    {"dyn.backup|restore", "flushall", kKeyUpdate},
     {"dyn.config|diff", "config|get"},
     {"dyn.config|get", "config|get"},
     {"dyn.config|rewrite", "config|rewrite"},

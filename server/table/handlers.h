@@ -223,6 +223,9 @@ void DynImportCheck(CommandContext& context, const Config& config, const Member&
                     Transfers& transfers);
 void DynImportCompare(CommandContext& context, const Config& config, const Member& member,
                       Transfers& transfers);
+void DynBackupList(CommandContext& context, Backups& backups);
+void DynBackupNow(CommandContext& context, Backups& backups);
+void DynBackupRestore(CommandContext& context, Backups& backups);
 void DynExportCutover(CommandContext& context, const Config& config, const Member& member,
                       Clients& clients, Transfers& transfers);
 void ReplConf(CommandContext& context, Transfers& transfers);

@@ -21,6 +21,7 @@ struct ServerOptions;
 struct Transfers;
 class AccessControl;
 class Audience;
+class Backups;
 class BlockRunner;
 class Calls;
 class Clients;
@@ -66,6 +67,7 @@ struct Parts {
   Sentinel& sentinel;
   OptionChanges& option_changes;
   Oversight& oversight;
+  Backups& backups;
 
   // Returns the part that a parameter of this type asks for.
   template <typename Parameter>
@@ -79,7 +81,7 @@ struct Parts {
       return *std::get<Part*>(std::tuple(
           &config, &replica, &telemetry, &clients, &member, &access, &tls, &lifecycle, &pauses,
           &room, &calls, &blocks, &functions, &scripts, &transactions, &upkeep, &saves, &transfers,
-          &audience, &shared_options, &sentinel, &option_changes, &oversight));
+          &audience, &shared_options, &sentinel, &option_changes, &oversight, &backups));
     }
   }
 };

@@ -72,8 +72,7 @@ std::string_view BatchAnswers::FindObstacle() const {
   const auto is_away = [&](const cluster::Member& each) {
     return !node.routing().Serves(each.node);
   };
-  if (std::ranges::any_of(node.ring().members(), is_away)) return "does not reach all members";
-  return exports_() ? "writes an RDB file" : "";
+  return std::ranges::any_of(node.ring().members(), is_away) ? "does not reach all members" : "";
 }
 
 bool BatchAnswers::HasBlockOnPausedKey() const {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -25,13 +24,8 @@ class BatchAnswers {
   static constexpr uint64_t kLargestKey = 8 << 20;
 
   // All references must outlive this object.
-  BatchAnswers(const Config& config, Member& member, cluster::Replica& replica, ClusterCalls& calls,
-               std::function<bool()> exports)
-      : config_(config),
-        member_(member),
-        replica_(replica),
-        calls_(calls),
-        exports_(std::move(exports)) {}
+  BatchAnswers(const Config& config, Member& member, cluster::Replica& replica, ClusterCalls& calls)
+      : config_(config), member_(member), replica_(replica), calls_(calls) {}
 
   // The question replaces an earlier one of the same node.
   void On(cluster::NodeId from, const cluster::AskBatch& ask) { open_[from] = {ask}; }
@@ -55,7 +49,6 @@ class BatchAnswers {
   Member& member_;
   cluster::Replica& replica_;
   ClusterCalls& calls_;
-  std::function<bool()> exports_;
   std::map<cluster::NodeId, Question> open_;
 };
 

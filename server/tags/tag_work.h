@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <utility>
 
 #include "server/tags/retagger.h"
@@ -21,11 +20,11 @@ class TagWork {
     StepCalls& steps;
     const BlockSamples& samples;
   };
-  // The parts must outlive this object. `exports` says whether this node writes an RDB file.
-  TagWork(const Parts& parts, std::function<bool()> exports, uint64_t seed)
+  // The parts must outlive this object.
+  TagWork(const Parts& parts, uint64_t seed)
       : member_(parts.member),
         proposals_(parts.samples, parts.member, parts.replica),
-        answers_(parts.config, parts.member, parts.replica, parts.calls, std::move(exports)),
+        answers_(parts.config, parts.member, parts.replica, parts.calls),
         retagger_(parts.member, parts.steps, answers_, seed) {}
 
   RuleProposals& proposals() { return proposals_; }

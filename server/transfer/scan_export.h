@@ -1,69 +1,41 @@
-// Makes an RDB file of all keys and functions, as a client of this
-// server.
+// Exports the keys one by one, as a client of this server. It is for a cluster with a member of
+// release 0.3, which takes part in no moment.
 //
-// Each key is read at one moment, with its expiry. A key that exists throughout is in the file
-// exactly once, as SCAN gives it. A read that the cluster refuses is repeated for ten seconds.
+// A key that exists throughout is in the file exactly once, as SCAN gives it. A round of reads that
+// the cluster refuses is repeated for ten seconds.
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <functional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "server/client/key_map.h"
-#include "server/config/config.h"
-#include "server/transfer/talk.h"
+#include "server/peers/member.h"
+#include "server/transfer/key_export.h"
+#include "server/transfer/source_client.h"
 
 namespace cartwheel::server {
 
-class RdbExport {
+class ScanExport final : public KeyExport {
  public:
-  struct Options {
-    int databases = 16;  // 0: functions only
-    // That must list each partition. Nodes that stand in for them do not know all keys.
-    int owners = 1;
-    RdbFormat format = RdbFormat::kRedis70;  // in which this server dumps keys
-    // If it is set, hashes come without the expiries of their fields, and it hears of their keys.
-    std::function<void(StoredKey)> note_field_expiries{};
-  };
-  explicit RdbExport(const Options& options);
+  // Both references must outlive this object.
+  ScanExport(Dialer& dialer, const Member& member, int databases)
+      : client_(dialer, SourceAddress::Self("export")), member_(member), databases_(databases) {}
 
-  std::string TakeRequests(int64_t now_us);
-  // Returns the next bytes of the file.
-  std::string OnReplies(std::string_view bytes);
-
-  bool is_done() const { return is_done_; }
-  const std::string& error() const { return error_; }
-  uint64_t keys() const { return keys_; }
-  uint64_t keys_expected() const { return keys_expected_; }
+  std::string Work(RdbWriter& rdb, Progress& progress, Now now) override;
 
  private:
-  struct Asked {
-    enum class Kind : uint8_t { kSelect, kSize, kFunctions, kPage, kKey };
-    Kind kind;
-    std::string argument{};
-    int attempts = 0;
-  };
+  void Ask();
+  std::string Take(const std::vector<FlatReply>& answers, RdbWriter& rdb);
+  std::string RepeatLater(const std::string& why, Now now);
 
-  void Ask(Asked asked);
-  void Take(Asked& asked, const FlatReply& reply, std::string& out);
-  void TakeKey(const std::string& key, const FlatReply& reply, std::string& out);
-
-  Options options_;
-  std::string requests_;
-  IncomingReplies replies_;
-  std::deque<Asked> asked_;
-  std::vector<Asked> refused_;
-  int64_t repeat_at_us_ = 0;
-  bool is_done_ = false;
-  int database_ = -1;
-  bool names_database_ = false;  // before its first key
-  uint64_t crc_ = 0;
-  uint64_t keys_ = 0;
-  uint64_t keys_expected_ = 0;
-  std::string error_;
+  SourceClient client_;
+  const Member& member_;
+  int databases_;
+  int database_ = 0;
+  std::string cursor_ = "0";       // "" behind the last page of the database
+  std::vector<std::string> keys_;  // listed, and not read yet
+  int failures_ = 0;
+  int64_t ask_at_us_ = 0;
 };
 
 }  // namespace cartwheel::server

@@ -5,6 +5,7 @@
 
 #include "cluster/replica/replica.h"
 #include "cluster/ring/moves.h"
+#include "server/core/backups.h"
 #include "server/core/exporter.h"
 #include "server/core/importer.h"
 #include "server/core/transfers.h"
@@ -68,8 +69,9 @@ uint64_t LongWork::CopiesToMove(const cluster::Topology& topology) {
 }
 
 std::vector<const Progress*> LongWork::UnderWay() const {
-  std::vector<const Progress*> all = {parts_.transfers.importer.progress(),
-                                      parts_.transfers.exporter.progress()};
+  std::vector<const Progress*> all = {
+      parts_.transfers.importer.progress(), parts_.transfers.exporter.progress(),
+      parts_.backups.backup_progress(), parts_.backups.restore_progress()};
   for (const auto* const each : {&moves_.progress, &filling_.progress, &flush_})
     all.push_back(*each ? &**each : nullptr);
   std::erase(all, nullptr);

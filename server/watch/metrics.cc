@@ -83,6 +83,10 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"damaged_records_found_total", "damaged_records_found",
      "Damaged records that began a rebuild."},
     {"silently_lost_records_total", "possible_silent_loss", "Records that this disk had lost."},
+    {"backup_age_seconds", "backup_age_seconds", "Age of the newest time that can be restored."},
+    {"backup_last_full_timestamp_seconds", "backup_last_full_time", "The newest full backup."},
+    {"backup_waiting_bytes", "backup_waiting_bytes", "Files of backups that are not stored yet."},
+    {"backup_failing", "backup_failing", "1 while INFO shows a backup_error."},
     {"import_keys_total", "import_keys", "Keys of the import's snapshot that were read."},
     {"import_lag_bytes", "import_lag_bytes", "The source's commands that are not done here yet."},
 };

@@ -57,6 +57,8 @@ function verdictOf({ trouble, members, copies, info, regions, of_all: { faults }
   if (info.storage_full === "1" && info.maxmemory_policy === "noeviction")
     return ["outage", "This node has reached maxstorage, and refuses writes."];
   if (info.rdb_last_bgsave_status !== "ok") return ["bad", "The last flush or backup has failed. The log says why."];
+  if (info.backup_error) return ["bad", `The backups fail: ${info.backup_error}.`];
+  if (info.backup_age_seconds > 60) return ["bad", "The backups are more than a minute behind."];
   if (info.tls_certificate_end * 1000 - nowOf({ info }) < 14 * 24 * HOUR_MS)
     return ["bad", `A certificate of this node is valid only until ${clock(info.tls_certificate_end * 1000)}. ${least}`];
   if (members.length === 0) return ["good", "The node serves, without a cluster."];
@@ -291,7 +293,8 @@ function showActivity({ hot_keys: hotKeys, commands, slowest, events, difference
 function showNode({ info, conflicts }) {
   const databases = Object.keys(info).filter((name) => /^db\d+$/.test(name));
   const uptime = scaled(info.uptime_in_seconds, 60, ["s", "min", "h"]);
-  say("#about", `${info.cartwheel_version} · port ${info.tcp_port} · up ${uptime} · ${several(info.connected_clients, "client")}`);
+  const backup = info.backup_last_time > 0 ? ` · backup ${scaled(info.backup_age_seconds, 60, ["s", "min", "h"])} ago` : "";
+  say("#about", `${info.cartwheel_version} · port ${info.tcp_port} · up ${uptime} · ${several(info.connected_clients, "client")}${backup}`);
   show($("#repair"), [
     ["Keys", databases.reduce((keys, name) => keys + Number(info[name].match(/\d+/)), 0)],
     ["Memory of the process", info.used_memory, bytes],

@@ -224,6 +224,7 @@ std::vector<Message> SampleMessages() {
       LongScript{.runs = true, .is_killable = true, .command = {"fcall", "f", "0"}},
       KillScript{.is_function = true},
       ReportTalk{"\x02\x07\x01"},
+      MomentTalk{"\x01\x03\x05\x01\x01"},
       AwaitWrites{300},
       WritesEnded{300},
       UsedEarlier{.hash = 1, .idle_s = 1000},

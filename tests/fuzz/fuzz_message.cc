@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "cluster/wire/message_codec.h"
+#include "server/moment/moment_messages.h"
 #include "server/stats/report_talk.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
@@ -74,6 +75,12 @@ void CheckMessage(const Frame& frame, std::string_view bytes) {
     using cartwheel::server::DecodeTalk;
     const auto talk = DecodeTalk(report->bytes);
     Require(!talk || DecodeTalk(EncodeTalk(*talk)) == talk, "a report survives its encoding");
+  }
+  if (const auto* const talk = std::get_if<MomentTalk>(&*message)) {
+    using cartwheel::server::DecodeEnvelope;
+    const auto envelope = DecodeEnvelope(talk->bytes);
+    Require(!envelope || DecodeEnvelope(EncodeEnvelope(*envelope)),
+            "an envelope survives its encoding");
   }
   std::string encoded = Encoded(*message);
   // The planted fault: a Read whose id takes more than 32 bits is encoded wrongly. No sample has

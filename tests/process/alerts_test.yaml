@@ -24,3 +24,11 @@ tests:
       - {series: 'cartwheel_region_lag_seconds{instance="b", to="west"}', values: 0 60 120 0x7}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="CartwheelRegionLags", alertstate="firing"})', eval_time: 8m, exp_samples: [{value: 1}]}
+  - name: backups that fall behind or fail warn, and those that keep up do not
+    interval: 1m
+    input_series:
+      - {series: 'cartwheel_backup_age_seconds{instance="a"}', values: 0+60x10}
+      - {series: 'cartwheel_backup_age_seconds{instance="b"}', values: 3x10}
+      - {series: 'cartwheel_backup_failing{instance="c"}', values: 1x10}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="CartwheelBackupFails", alertstate="firing"})', eval_time: 8m, exp_samples: [{value: 2}]}

@@ -1,0 +1,31 @@
+// Exports the keys of one moment.
+//
+// A node that has just come back may be the only one with some write. The export keeps the pieces
+// of such partitions back until it has them all. So if that node fails again, it can take another
+// moment.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "server/moment/moment_reader.h"
+#include "server/transfer/key_export.h"
+
+namespace cartwheel::server {
+
+class MomentExport final : public KeyExport {
+ public:
+  // `post` must outlive this object.
+  explicit MomentExport(PostOffice& post) : post_(post) {}
+
+  std::string Work(RdbWriter& rdb, Progress& progress, Now now) override;
+
+ private:
+  PostOffice& post_;
+  std::optional<Moment> moment_;
+  std::optional<MomentReader> reader_;
+  std::string kept_;
+  int attempts_left_ = 3;  // 0 once the file has pieces
+};
+
+}  // namespace cartwheel::server

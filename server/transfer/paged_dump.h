@@ -1,0 +1,64 @@
+// Dumps a large collection page by page. The pages come twice, in the order of their places: first
+// to be counted, and then to be written. Only the groups of a stream and their pending entries are
+// kept in memory, since they stand before its entries here, and behind them in the dump.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/record/cleared.h"
+#include "cluster/record/container.h"
+#include "cluster/record/eras.h"
+#include "server/ops/dumped_collection.h"
+#include "server/ops/dumped_stream.h"
+
+namespace cartwheel::server {
+
+class PagedDump {
+ public:
+  PagedDump(const cluster::Container& root, const EncodingLimits& limits);
+
+  // Count and Append remove the items from `page` that the root hides.
+  void Count(cluster::Container& page);
+  bool has_expiring_fields() const { return first_expiry_ != cluster::kNoExpiry; }
+  // Returns the beginning of the value, with its type, or "" if there are no items.
+  std::string Begin(bool with_field_expiries);
+  void Append(cluster::Container& page, std::string& out);
+  // Returns false if the number of items was not the one that had been counted.
+  bool End(std::string& out);
+
+ private:
+  void Hide(cluster::Container& page) const;
+  void CountOfStream(const cluster::Item& item);
+  void AppendOfStream(const cluster::Item& item, std::string& out);
+  void EndNode(std::string& out);
+
+  EncodingLimits limits_;
+  cluster::Cleared cleared_;
+  cluster::Context drafts_;
+  cluster::Eras eras_;
+  std::array<uint64_t, std::size(cluster::kCollectionTypes)> items_{};
+  size_t shown_ = 0;  // the index of the type that commands show
+  cluster::ExpireAt first_expiry_ = cluster::kNoExpiry;
+  std::optional<TableDump> table_;
+
+  struct OfStream {
+    uint64_t nodes = 0;
+    uint64_t length = 0;
+    uint64_t appended = 0;
+    StreamId first_id{};
+    StreamNodeSize size{};
+    PayloadBudget budget{};
+    std::vector<StreamEntry> node{};
+    std::deque<std::string> bytes_of_node{};
+    cluster::Container rest{};  // all items but the entries before the last
+    std::deque<std::string> bytes_of_rest{};
+  };
+  OfStream stream_;
+};
+
+}  // namespace cartwheel::server
