@@ -29,11 +29,11 @@ FROM debian:bookworm-slim
 COPY --from=build /src/build/runtime-packages /tmp/
 # The numbers of the user are fixed because the files in a volume carry them from one image to the next.
 # The pods of the chart need redis-cli and curl to leave their cluster.
-RUN apt-get update -q && xargs apt-get install -y -q --no-install-recommends redis-tools curl < /tmp/runtime-packages \
+RUN apt-get update -q && xargs apt-get install -y -q --no-install-recommends redis-tools curl ca-certificates < /tmp/runtime-packages \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log /tmp/runtime-packages \
   && groupadd --system --gid 999 cartwheel \
   && useradd --system --uid 999 --gid 999 --home-dir /data --shell /usr/sbin/nologin cartwheel \
-  && install -d -o cartwheel -g cartwheel -m 0700 /data
+  && install -d -o cartwheel -g cartwheel -m 0700 /data /backups
 COPY --from=build /src/build/cartwheel-server /usr/local/bin/
 COPY docker/cartwheel.conf /etc/cartwheel.conf
 COPY docker/healthcheck /usr/local/bin/cartwheel-healthcheck

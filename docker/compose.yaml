@@ -10,6 +10,8 @@
 #   CARTWHEEL_LISTEN    address of this machine on which the ports are published, 127.0.0.1 unless it is said. Without a
 #                       password, whoever reaches it reads and writes everything
 #   CARTWHEEL_HOST      how clients outside call this machine; 127.0.0.1 unless it is said
+#   CARTWHEEL_BACKUP    /backups for backups in a volume, or a bucket; that needs CARTWHEEL_S3_KEY_ID,
+#                       CARTWHEEL_S3_SECRET and CARTWHEEL_S3_REGION
 
 services:
   node1:
@@ -32,6 +34,7 @@ services:
     volumes: ["node3:/data"]
 
 volumes:
+  backups:
   node1:
   node2:
   node3:

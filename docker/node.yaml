@@ -7,6 +7,12 @@ services:
     cpus: 2
     pids_limit: 200
     stop_grace_period: 30s
+    volumes: ["backups:/backups"]
+    # Under names of their own, so that the containers get no credentials that were meant for something else.
+    environment:
+      AWS_ACCESS_KEY_ID: "${CARTWHEEL_S3_KEY_ID:-}"
+      AWS_SECRET_ACCESS_KEY: "${CARTWHEEL_S3_SECRET:-}"
+      AWS_REGION: "${CARTWHEEL_S3_REGION:-}"
     # What it asks is the image's to say.
     healthcheck: {interval: 2s, timeout: 3s, start_period: 30s, retries: 5}
     # `command` adds what differs from node to node: among it the node's name, since its address is another one whenever
@@ -37,3 +43,5 @@ services:
       - "no"
       - --maxmemory
       - 512mb
+      - --backup
+      - "${CARTWHEEL_BACKUP:-}"

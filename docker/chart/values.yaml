@@ -27,6 +27,10 @@ existingSecret: ""
 # A Secret with the keys tls.crt, tls.key and ca.crt. Without it, the chart makes an authority and a certificate.
 existingTlsSecret: ""
 
+# A bucket for backups, as s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX. The Secret NAME-backup, where NAME is that
+# of the StatefulSet, has AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+backup: ""
+
 # More lines of configuration, such as "appendfsync always".
 config: ""
 

@@ -97,6 +97,13 @@ groups:
         annotations:
           summary: "The nodes differ in {{ $value }} options that should agree."
           description: DYN.CONFIG DIFF shows them, and DYN.CONFIG SET sets an option at all nodes.
+      - alert: CartwheelBackupFails
+        expr: cartwheel_backup_age_seconds > 60 or cartwheel_backup_failing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backups are behind or fail, as {{ $labels.instance }} sees them."
+          description: INFO backup says why.
       - alert: CartwheelImportFailed
         expr: cartwheel_import_failed == 1
         labels: {severity: warning}

@@ -25,6 +25,9 @@ data:
     cluster-auto-commit yes
     dyn-n {{ .Values.copies }}
     metrics-port 9121
+    {{- with .Values.backup }}
+    backup {{ quote . }}
+    {{- end }}
     {{- if .Values.cache }}
     save ""
     maxmemory-policy allkeys-lru

@@ -56,6 +56,11 @@ spec:
             - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: MEMORY, valueFrom: {resourceFieldRef: {resource: limits.memory}}}
+          {{- if .Values.backup }}
+            - {name: TMPDIR, value: /data}
+          envFrom:
+            - secretRef: {name: {{ $name }}-backup, optional: true}
+          {{- end }}
           ports:
             - {name: redis, containerPort: 6379}
             - {name: cluster, containerPort: 16379}
