@@ -8,6 +8,7 @@ namespace cartwheel::server {
 std::optional<std::string> Upload::Read(Now now) {
   constexpr size_t kPartBytes = 2UL << 20;
   constexpr int64_t kPatienceUs = 60'000'000;
+  if (reader_.is_asking()) round_us_ = now.monotonic_us - asked_us_;
   const std::string pieces = reader_.Take(now);
   bytes_ += pieces.size();
   if (!part_.empty() && part_.size() + pieces.size() > kPartBytes) {
@@ -20,24 +21,23 @@ std::optional<std::string> Upload::Read(Now now) {
     return now.monotonic_us - asked_us_ < kPatienceUs
                ? std::nullopt
                : std::optional("no file was stored for a minute");
-  const uint64_t due = reader_.is_asking() ? 0 : BytesDue(now);
-  if (due == 0) return std::nullopt;
-  asked_us_ = now.monotonic_us;
-  std::string error = reader_.Ask(due, now);
+  if (reader_.is_asking() || now.monotonic_us < rests_until_us_) return std::nullopt;
+  std::string error = AskForSlice(now);
   return error.empty() ? std::nullopt : std::optional(std::move(error));
 }
 
-// A node reads some 200 bytes in a microsecond. So a slice delays clients by a fraction of the time
-// that their turn takes anyway. Changes must keep up with any load, and get faster when they are
-// late.
-uint64_t Upload::BytesDue(Now now) const {
+// A node reads some 150 bytes in a microsecond. A slice grows with the time that the last answer
+// has taken, so it delays clients by a fraction of what their turns take anyway. Changes must keep
+// up with any load, and get faster when they are late.
+std::string Upload::AskForSlice(Now now) {
   constexpr int64_t kBytesPerUs = 16;
-  constexpr int64_t kLeastBytes = 2 << 10;
-  constexpr int64_t kMostBytes = 64 << 10;
+  constexpr int64_t kTimerUs = 2'000;  // a rest may end so much too late
+  const int64_t slice_us = std::clamp<int64_t>(round_us_, 100, 2'000);
   const int64_t haste =
-      name_.base_ms == 0 ? 0 : std::min<int64_t>((now.monotonic_us - began_us_) / 250'000, 5);
-  const int64_t bytes = std::min((now.monotonic_us - asked_us_) * kBytesPerUs, kMostBytes) << haste;
-  return bytes < kLeastBytes ? 0 : static_cast<uint64_t>(bytes);
+      name_.base_ms == 0 ? 0 : std::min<int64_t>((now.monotonic_us - began_us_) / 250'000, 6);
+  asked_us_ = now.monotonic_us;
+  rests_until_us_ = std::max(rests_until_us_, asked_us_ - kTimerUs) + slice_us;
+  return reader_.Ask(static_cast<uint64_t>(slice_us * kBytesPerUs << haste), now);
 }
 
 void Upload::Finish(BackupHead head) {

@@ -37,7 +37,7 @@ class Upload {
   size_t partitions_done() const { return reader_.partitions_done(); }
 
  private:
-  uint64_t BytesDue(Now now) const;
+  std::string AskForSlice(Now now);
   void Queue(std::string name, std::string content);
 
   MomentReader reader_;
@@ -45,6 +45,8 @@ class Upload {
   StoreQueue& queue_;
   int64_t began_us_;
   int64_t asked_us_;
+  int64_t round_us_ = 0;
+  int64_t rests_until_us_ = 0;
   std::string part_;
   uint64_t parts_ = 0;
   uint64_t bytes_ = 0;

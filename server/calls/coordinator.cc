@@ -138,6 +138,8 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
 }
 
 CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
+  // A script without keys comes here only after it has waited for a moment.
+  if (call.request.keys.empty()) return CallStage::kBlockIsReady;
   if (queue_.MustWait(call, now)) {
     if (call.access != Access::kUpdate || freshness_.CountsLocally(call))
       queue_.KeepOrderBehind(call);

@@ -185,11 +185,30 @@ TEST_P(MomentOf, HasEachBlockWholeWheneverItBegins) {
   }
 }
 
+TEST_P(MomentOf, CommandsOfEachKindGoOnInTheirOrderAfterTheHold) {
+  const std::string incr = R"~(EVAL "return redis.call('incr', 'n')" )~";
+  for (const std::string& command :
+       {incr + "0", incr + "1 n", incr + "2 n m", std::string("INCR n"), std::string("RPUSH n x"),
+        std::string("APPEND n x")}) {
+    for (size_t node = 0; node < GetParam(); ++node) {
+      nodes_.Ask(0, "DEL n");
+      moment_.emplace(nodes_.MomentsAt(0).post(), MomentTerms{.is_whole = true},
+                      nodes_.at(0).now());
+      moment_->Take(nodes_.at(0).now());
+      nodes_.Advance(5'000);
+      nodes_.at(node).Receive("writer", fmt::format("{0}\r\n{0}\r\n", command));
+      nodes_.Advance(5'000);
+      moment_.reset();
+      nodes_.Advance(20'000);
+      EXPECT_EQ(nodes_.at(node).Take("writer"), ":1\r\n:2\r\n") << command << " at node " << node;
+    }
+  }
+}
+
 TEST_P(MomentOf, ShowsNoWriteThatComesWhileItIsRead) {
-  Write(200);
+  while (nodes_.Show(0).size() < 10) Write(200);
   ASSERT_EQ(TryToTake(0), "");
   const Contents then = nodes_.Show(0);
-  ASSERT_GT(then.size(), 3U);
   EXPECT_EQ(Load(Read(Reading::kKeys, [this](const auto&) { Write(1); }))->Show(0), then);
 }
 
