@@ -103,6 +103,23 @@ OrderLedger::Command OrderLedger::ReadChain() {
           }};
 }
 
+std::function<void(RdbClient::Keys)> OrderLedger::NextFile() {
+  const size_t number = blocks_.size();
+  blocks_.push_back({.keys = {}, .writes = false, .sent = ++clock_});
+  for (const char* const name : kChains) blocks_.back().keys.push_back(prefix_ + name);
+  return [this, number](RdbClient::Keys keys) {
+    ChainBlock& block = blocks_[number];
+    block.answered = ++clock_;
+    block.outcome = Outcome::kAcknowledged;
+    for (const std::string& key : block.keys) {
+      const std::string_view chain = keys[key];
+      block.sights.push_back(
+          {chain.size() / kLinkBytes,
+           LinkOf(chain.substr(chain.size() - std::min(chain.size(), kLinkBytes)))});
+    }
+  };
+}
+
 // A plain write, so both sides of a cut take it.
 OrderLedger::Command OrderLedger::Push() {
   std::vector<std::string> jobs;

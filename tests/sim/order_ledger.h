@@ -11,6 +11,7 @@
 #include "tests/random.h"
 #include "tests/sim/caller.h"
 #include "tests/sim/order_history.h"
+#include "tests/sim/rdb_client.h"
 
 namespace cartwheel::sim {
 
@@ -33,6 +34,8 @@ class OrderLedger {
   Command NextOnPair(size_t round);
   // Sets so many keys that no other command uses.
   Command NextFilling(size_t keys);
+  // An RDB file counts as a block that reads all chains. The result takes the file's keys.
+  std::function<void(RdbClient::Keys)> NextFile();
 
   // What the replies so far have shown to be wrong.
   const Violations& violations() const { return violations_; }

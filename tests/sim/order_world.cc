@@ -158,6 +158,7 @@ class World {
     for (const int64_t end_us = cluster_.now_us() + microseconds; cluster_.now_us() < end_us;) {
       cluster_.RunUntil(cluster_.now_us() + look_every_us);
       for (Host host = 0; host < workers_.size(); ++host) Work(host, load);
+      if (exports_ && load != Load::kNone) Export();
     }
     Note(ledger_.violations());
   }
@@ -173,6 +174,23 @@ class World {
     if (worker.caller == nullptr) worker.caller = std::make_unique<Caller>(cluster_, host);
     worker.command = load == Load::kOnPair ? ledger_.NextOnPair(pairs_) : ledger_.Next();
     worker.caller->Send(worker.command->words);
+  }
+
+  // Each export begins while an entry is on its way. One that takes long is given up.
+  void Export() {
+    if (auto keys = rdb_ ? rdb_->Take() : std::nullopt) {
+      cluster_.Tell("node " + std::to_string(rdb_->node()) + " has written an RDB file");
+      // Outside of the home a file lacks the decisions that have not arrived.
+      if (shape_.kind != Shape::Kind::kRegions) on_file_(*std::move(keys));
+      rdb_.reset();
+      export_us_ = cluster_.now_us() + Upto(kSecondUs / 2);
+    }
+    if (cluster_.now_us() < export_us_ || !AnyHasOpenEntry()) return;
+    const Host host = AnyNode();
+    if (!cluster_.node(host).running()) return;
+    on_file_ = ledger_.NextFile();
+    rdb_.emplace(cluster_, host);
+    export_us_ = cluster_.now_us() + kSecondUs;
   }
 
   void Finish(Host host, const resp::Reply& reply) {
@@ -380,6 +398,7 @@ class World {
     if (workers_[host].command)
       Finish(host, {.type = resp::Reply::Type::kError, .text = "UNCERTAIN the node has died"});
     workers_[host].caller.reset();
+    if (rdb_ && rdb_->node() == host) rdb_.reset();
     cluster_.Kill(host);
   }
 
@@ -549,6 +568,10 @@ class World {
   OrderLedger ledger_{random_.Next(), prefix_, shape_.spans, shape_.copies};
   Cluster cluster_{SetupOf(shape_, random_)};
   std::vector<Worker> workers_{shape_.nodes};
+  const bool exports_ = options_.seed % 3 == 0 && !shape_.upgrades;
+  std::optional<RdbClient> rdb_;
+  std::function<void(RdbClient::Keys)> on_file_;
+  int64_t export_us_ = 0;
   size_t pairs_ = 0;
   WorldResult result_;
 };

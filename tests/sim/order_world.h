@@ -2,6 +2,7 @@
 // that break, also one way, cuts in turn, kills and pauses. Clients at all nodes run blocks on
 // several keys and on large collections throughout. The seed chooses three or five copies, members
 // that join, a second region, and nodes that begin with release 0.3 and upgrade one by one.
+// Every third seed also exports RDB files, which count as decisions that read all keys.
 //
 // D1  A decision sees every acknowledged decision.
 // D2  Of two decisions that last, one has seen the other. A block lasts whole or not at all.
