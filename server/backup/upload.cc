@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace cartwheel::server {
+namespace {
+
+constexpr int64_t kSlicePeriodUs = 500;  // at least
+
+}  // namespace
 
 std::optional<std::string> Upload::Read(Now now) {
   constexpr size_t kPartBytes = 2UL << 20;
@@ -21,23 +26,25 @@ std::optional<std::string> Upload::Read(Now now) {
     return now.monotonic_us - asked_us_ < kPatienceUs
                ? std::nullopt
                : std::optional("no file was stored for a minute");
-  if (reader_.is_asking() || now.monotonic_us < rests_until_us_) return std::nullopt;
+  if (reader_.is_asking() || now.monotonic_us < asked_us_ + kSlicePeriodUs) return std::nullopt;
   std::string error = AskForSlice(now);
   return error.empty() ? std::nullopt : std::optional(std::move(error));
 }
 
 // A node reads some 150 bytes in a microsecond. A slice grows with the time that the last answer
-// has taken, so it delays clients by a fraction of what their turns take anyway. Changes must keep
-// up with any load, and get faster when they are late.
+// has taken, so it delays clients by a fraction of what their turns take anyway. The pause behind
+// it frees the core for other processes. Slices also grow as time passes: changes must keep up with
+// any load, and all nodes keep old records while a full backup lasts.
 std::string Upload::AskForSlice(Now now) {
-  constexpr int64_t kBytesPerUs = 16;
-  constexpr int64_t kTimerUs = 2'000;  // a rest may end so much too late
-  const int64_t slice_us = std::clamp<int64_t>(round_us_, 100, 2'000);
-  const int64_t haste =
-      name_.base_ms == 0 ? 0 : std::min<int64_t>((now.monotonic_us - began_us_) / 250'000, 6);
+  constexpr int64_t kBytesPerUs = 8;
+  const int64_t age_us = now.monotonic_us - began_us_;
+  const int64_t doublings = name_.base_ms == 0 ? std::min<int64_t>(age_us / 60'000'000, 4)
+                                               : std::min<int64_t>(age_us / 200'000, 7);
   asked_us_ = now.monotonic_us;
-  rests_until_us_ = std::max(rests_until_us_, asked_us_ - kTimerUs) + slice_us;
-  return reader_.Ask(static_cast<uint64_t>(slice_us * kBytesPerUs << haste), now);
+  return reader_.Ask(
+      static_cast<uint64_t>(std::clamp<int64_t>(round_us_, kSlicePeriodUs, 2'000) * kBytesPerUs
+                            << doublings),
+      now);
 }
 
 void Upload::Finish(BackupHead head) {

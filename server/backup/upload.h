@@ -46,7 +46,6 @@ class Upload {
   int64_t began_us_;
   int64_t asked_us_;
   int64_t round_us_ = 0;
-  int64_t rests_until_us_ = 0;
   std::string part_;
   uint64_t parts_ = 0;
   uint64_t bytes_ = 0;

@@ -30,16 +30,18 @@ def seconds_of(work, *words):
     return f"{time.monotonic() - began:.1f} s"
 
 
-def latencies(node, *how):
-    """Returns the medians of runs without a full backup and within one, in turns."""
-    without, within = [], []
-    for _ in range(2):
-        without += [p99_ms(node, *how) for _ in range(4)]
-        backup = threading.Thread(target=node.connect().execute_command, args=("DYN.BACKUP", "NOW"))
-        backup.start()
-        while (p99 := p99_ms(node, *how)) and backup.is_alive():
-            within.append(p99)
-    return f"{statistics.median(without):.2f}, {statistics.median(within):.2f} ms"
+def latencies(node, keys, clients):
+    """Returns the medians of the runs before and after a full backup, and of those within it."""
+    loads = [(command, keys, each) for each in clients for command in ("get", "set")]
+    if not loads:
+        return []
+    without, within = [[p99_ms(node, *load) for load in loads] for _ in range(3)], []
+    backup = threading.Thread(target=node.connect().execute_command, args=("DYN.BACKUP", "NOW"))
+    backup.start()
+    while (p99s := [p99_ms(node, *load) for load in loads]) and backup.is_alive():
+        within.append(p99s)
+    without += [[p99_ms(node, *load) for load in loads] for _ in range(3)]
+    return [f"{statistics.median(a):.2f}, {statistics.median(b):.2f} ms" for a, b in zip(zip(*without), zip(*within))]
 
 
 def measure(lab, count, keys, clients):
@@ -54,7 +56,7 @@ def measure(lab, count, keys, clients):
     row = [count, keys, seconds_of(node, "DYN.BACKUP", "NOW")]
     newest = max(location.glob("full/*Z"))
     row.append(f"{sum(file.stat().st_size for file in location.glob(f'full/{newest.name}*')) / 1e6:.0f} MB")
-    p99s = [latencies(node, command, keys, each) for each in clients for command in ("get", "set")]
+    p99s = latencies(node, keys, clients)
     for each in nodes:
         each.kill()
     node = start(lab, count, "--backup", location)[0]
