@@ -17,6 +17,7 @@ struct Counterpart {
 };
 
 inline constexpr Counterpart kCounterparts[] = {
+    {"dyn.backup|list", "lastsave"},
     {"dyn.backup|now", "bgsave"},
     {"dyn.backup|restore", "flushall", kKeyUpdate},
     {"dyn.config|diff", "config|get"},
