@@ -19,6 +19,7 @@ class Moment {
   // `post` must outlive this object. The moment's time is going to be later than `terms.time_ms`.
   Moment(PostOffice& post, const MomentTerms& terms, Now now)
       : post_(post), terms_(terms), began_us_(now.monotonic_us) {}
+  // NOLINTNEXTLINE(bugprone-exception-escape): std::visit gets no variant without a value
   ~Moment() { Release(); }
   Moment(const Moment&) = delete;
   Moment& operator=(const Moment&) = delete;

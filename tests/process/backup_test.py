@@ -101,6 +101,7 @@ class Cluster(Case):
             await_backup(nodes[0])
             self.assertEqual(load.errors, [])
             writer = writer_among(nodes)
+            full = max(self.location.glob("full/*Z"))
             writer.kill()
             nodes.remove(writer)
             await_backup(nodes[0])
@@ -109,7 +110,7 @@ class Cluster(Case):
             done = time.time()
         restore(nodes[1], "BEFORE-FLUSH", "COMMIT")
         load.check(nodes[2], sent, done)
-        self.assertEqual(len(list(self.location.glob("full/*"))), 1)
+        self.assertEqual(max(self.location.glob("full/*")), full, "the next writer needs no full backup")
 
     def test_another_cluster_restores_the_backups_and_writes_none_until_it_is_told(self):
         [old] = self.start(1)
