@@ -255,7 +255,7 @@ COMMIT_OF_0.3 := 363c7676
 # Releases 0.1 and 0.2 upgrade through 0.3.
 EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE)) $(if $(filter 0.1 0.2 $(COMMIT_OF_0.1) $(COMMIT_OF_0.2),$(RELEASE)),$(COMMIT_OF_0.3))
 upgrade-test: server ## three nodes of RELEASE (0.3, 0.2 or 0.1) become nodes of this tree and go back, under load
-	@.ci/install-packages git python3
+	@.ci/install-packages git python3 redis-tools
 	@for commit in $(EARLIER); do \
 	  mkdir -p build/of-$$commit && git archive $$commit | tar -xC build/of-$$commit && $(MAKE) -C build/of-$$commit server || exit; \
 	done

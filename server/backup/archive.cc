@@ -80,12 +80,14 @@ void Archive::NoteQueued(const BackupName& name) {
 // A former writer may be finishing its files, and another cluster may have taken over.
 void Archive::Publish() {
   if (full_ms_ < chain_from_ms_) return;
-  const LatestBackup own{latest_.series, std::max(uploaded_ms_, full_ms_), full_ms_};
+  const LatestBackup own{latest_.series, std::max(uploaded_ms_, full_ms_), full_ms_,
+                         before_flush_ms_};
   const auto write = [this, own](FileStore& store) {
     read_ = ReadLatest(store).value_or(own);
     if (read_->series != 0 && read_->series != own.series) return OrError<>();
     read_ = {own.series, std::max(own.time_ms, read_->time_ms),
-             std::max(own.full_ms, read_->full_ms)};
+             std::max(own.full_ms, read_->full_ms),
+             std::max(own.before_flush_ms, read_->before_flush_ms)};
     return WriteLatest(store, *read_);
   };
   changes_.Add({write, 0, [this] {

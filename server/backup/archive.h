@@ -33,6 +33,8 @@ class Archive {
   void BeginFull(const BackupName& name, bool has_base);
   // Call after the last part has been queued.
   void NoteQueued(const BackupName& name);
+  // `latest` gets this time together with the next file.
+  void SetBeforeFlush(int64_t time_ms) { before_flush_ms_ = time_ms; }
 
   const LatestBackup& latest() const { return latest_; }
   bool lacks_full() const { return lacks_full_; }
@@ -62,6 +64,7 @@ class Archive {
   int64_t full_ms_ = 0;        // the newest stored full backup
   int64_t uploaded_ms_ = 0;    // the newest stored changes
   int64_t chain_from_ms_ = 0;  // these need a full backup of this time or later
+  int64_t before_flush_ms_ = 0;
   bool lacks_full_ = false;
   int64_t open_at_us_ = 0;
   int64_t prune_at_us_ = 0;

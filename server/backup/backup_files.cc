@@ -137,6 +137,7 @@ OrError<LatestBackup> ReadLatest(FileStore& store) {
   if (!content) return std::unexpected(content.error());
   cluster::ByteReader in(*content);
   const LatestBackup latest{in.U64(), static_cast<int64_t>(in.Little<6>()),
+                            static_cast<int64_t>(in.Little<6>()),
                             static_cast<int64_t>(in.Little<6>())};
   return in.ok() ? OrError<LatestBackup>(latest) : FaultOfFile(kLatestName, "is ill-formed");
 }
@@ -146,7 +147,8 @@ OrError<> WriteLatest(FileStore& store, const LatestBackup& latest) {
   cluster::ByteWriter(content)
       .U64(latest.series)
       .Little<6>(static_cast<uint64_t>(latest.time_ms))
-      .Little<6>(static_cast<uint64_t>(latest.full_ms));
+      .Little<6>(static_cast<uint64_t>(latest.full_ms))
+      .Little<6>(static_cast<uint64_t>(latest.before_flush_ms));
   return WriteBackupFile(store, kLatestName, content);
 }
 

@@ -52,6 +52,7 @@ struct LatestBackup {
   uint64_t series = 0;  // as in own_series.h; 0 if there is no such file
   int64_t time_ms = 0;
   int64_t full_ms = 0;
+  int64_t before_flush_ms = 0;  // the moments up to this time were taken before the last flush
 };
 
 OrError<> WriteBackupFile(FileStore& store, const std::string& name, std::string_view content);

@@ -21,7 +21,10 @@ const std::optional<std::string>& BackupQuestion::Work(int64_t now_us) {
   for (const auto& [from, message] : mailbox_.Take()) {
     if (from.node != asked_) continue;
     asked_.reset();
-    if (const auto* const answer = std::get_if<BackupAnswer>(&message)) outcome_ = answer->error;
+    if (const auto* const answer = std::get_if<BackupAnswer>(&message)) {
+      outcome_ = answer->error;
+      moment_ms_ = answer->moment_ms;
+    }
   }
   if (outcome_) return outcome_;
   const auto writer = WriterOfBackups(member_);

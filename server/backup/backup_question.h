@@ -22,6 +22,8 @@ class BackupQuestion {
   // The first call asks, and so does one after the writer has changed. Returns nullopt until it is
   // over; then why it has failed, or "".
   const std::optional<std::string>& Work(int64_t now_us);
+  // Returns that of the BackupAnswer, or 0.
+  int64_t moment_ms() const { return moment_ms_; }
 
  private:
   const Member& member_;
@@ -30,6 +32,7 @@ class BackupQuestion {
   int64_t until_us_;
   std::optional<cluster::NodeId> asked_;
   std::optional<std::string> outcome_;
+  int64_t moment_ms_ = 0;
 };
 
 }  // namespace cartwheel::server

@@ -27,7 +27,7 @@ void BackupWriter::On(MailAddress from, const AskBackup& ask) {
 void BackupWriter::Answer(const std::function<bool(const Asker&)>& is_meant,
                           const std::string& error) {
   for (const Asker& asker : askers_) {
-    if (is_meant(asker)) mailbox_.Send(asker.address, BackupAnswer{error});
+    if (is_meant(asker)) mailbox_.Send(asker.address, BackupAnswer{error, taken_ms_});
   }
   std::erase_if(askers_, is_meant);
 }
@@ -37,7 +37,7 @@ void BackupWriter::AnswerReaders() {
     const bool is_stored = !chain_ || archive_.latest().time_ms >= reader.second;
     const std::string error = is_stored ? "" : Status().error;
     if (!is_stored && error.empty()) return false;
-    mailbox_.Send(reader.first, BackupAnswer{error});
+    mailbox_.Send(reader.first, BackupAnswer{error, archive_.latest().time_ms});
     return true;
   });
 }
@@ -121,6 +121,7 @@ void BackupWriter::Take(Job& job, Now now) {
     return Answer([&](const Asker& asker) { return terms.is_whole || !asker.wants_full(); },
                   error_);
   }
+  taken_ms_ = terms.time_ms;
   Answer([](const Asker& asker) { return asker.is_served && !asker.wants_full(); }, "");
   if (job.occasion != Occasion::kSchedule) chain_->marked_ms = terms.time_ms;
   job.head = parts_.head();
@@ -203,6 +204,7 @@ void BackupWriter::ReadFull(Job& job, Now now) {
 
 BackupStatus BackupWriter::Status() const {
   BackupStatus status{
+      .taken_ms = taken_ms_,
       .covered_ms = std::max(archive_.latest().time_ms, chain_ ? chain_->unchanged_ms : 0),
       .full_ms = archive_.latest().full_ms,
       .oldest_base_ms = archive_.oldest_base_ms(),

@@ -31,6 +31,7 @@ class BackupWriter {
   // A node that is no longer the writer still finishes its files.
   void SetInOffice(bool is_in_office);
   void On(MailAddress from, const AskBackup& ask);
+  void SetBeforeFlush(int64_t time_ms) { archive_.SetBeforeFlush(time_ms); }
   // Call when there is mail. Returns when to call it again at the latest.
   int64_t Work(Now now);
 
@@ -51,8 +52,8 @@ class BackupWriter {
   struct Asker {
     MailAddress address;
     Occasion occasion;
-    bool is_served =
-        false;  // by the moment that is being taken, or the full backup that is being written
+    // It is served by the moment that is being taken, or the full backup that is being written.
+    bool is_served = false;
 
     bool wants_full() const { return occasion >= Occasion::kFull; }
   };
@@ -73,6 +74,7 @@ class BackupWriter {
   std::vector<std::pair<MailAddress, int64_t>> readers_;  // each awaits the moment of that time
   bool is_in_office_ = false;
   int64_t next_us_ = 0;
+  int64_t taken_ms_ = 0;
   std::string error_;
 
   struct Chain {

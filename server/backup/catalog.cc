@@ -23,6 +23,7 @@ OrError<Catalog> Catalog::Read(FileStore& store) {
     catalog.moments_[latest->time_ms].is_named = true;
     Files& full = catalog.moments_[latest->full_ms].full;
     full.name.time_ms = latest->full_ms;
+    catalog.before_flush_ms_ = latest->before_flush_ms;
   }
   catalog.Link();
   if (std::ranges::none_of(catalog.moments_, [](const auto& each) {
@@ -75,24 +76,23 @@ OrError<std::vector<BackupName>> Catalog::ChainFor(RestoreTime when) const {
   if (when.kind != kAt && !fault_of_latest_.empty())
     return std::unexpected(fault_of_latest_ +
                            ", so the newest moments may be missing too; name a time");
+  if (when.kind == kBeforeFlush) {
+    when.unix_ms = std::max(when.unix_ms, before_flush_ms_);
+    if (when.unix_ms == 0)
+      return std::unexpected("the backups have no FLUSHALL or FLUSHDB; name a time");
+  }
   const auto is_meant = [when](const auto& each) {
     const auto& [time_ms, entry] = each;
-    if (when.kind == kBeforeFlush)
-      return entry.lacks_ms == time_ms || entry.changes.name.occasion == Occasion::kFlush ||
-             entry.full.name.occasion == Occasion::kFlush;
     return (entry.is_restorable || entry.lacks_ms != 0) &&
            (when.kind == kLatest || time_ms <= when.unix_ms);
   };
   const auto found = std::find_if(moments_.rbegin(), moments_.rend(), is_meant);
   if (found == moments_.rend())
-    return std::unexpected(when.kind == kAt
-                               ? "the backups begin after " + FormatIsoTime(when.unix_ms)
-                               : "the backups have no FLUSHALL or FLUSHDB; name a time");
+    return std::unexpected("the backups begin after " + FormatIsoTime(when.unix_ms));
   const auto& [time_ms, entry] = *found;
   if (!entry.is_restorable)
-    return std::unexpected(
-        FormatIsoTime(time_ms) + " cannot be restored: " +
-        (entry.lacks_ms != 0 ? MissingFileOf(entry.lacks_ms) : "its backup is not finished"));
+    return std::unexpected(FormatIsoTime(time_ms) +
+                           " cannot be restored: " + MissingFileOf(entry.lacks_ms));
   std::vector<BackupName> chain{entry.name()};
   while (chain.back().base_ms != 0) chain.push_back(moments_.at(chain.back().base_ms).name());
   std::ranges::reverse(chain);

@@ -53,6 +53,7 @@ class Catalog {
 
   std::map<int64_t, Entry> moments_;
   std::string fault_of_latest_;
+  int64_t before_flush_ms_ = 0;
 };
 
 }  // namespace cartwheel::server

@@ -29,10 +29,14 @@ std::unexpected<std::string> FailureAt(const std::string& path) {
 }
 
 // A client of Redis Cluster sends FLUSHALL to each node.
-std::vector<std::string> RemarksOn(const Catalog& catalog, const BackupName& chosen) {
+std::vector<std::string> RemarksOn(const Catalog& catalog, RestoreTime when,
+                                   const BackupName& chosen) {
   constexpr int64_t kShortlyMs = 60'000;
   std::vector<std::string> remarks = catalog.Faults();
   for (std::string& fault : remarks) fault.insert(0, "Damage that does not concern this time: ");
+  if (when.kind == RestoreTime::Kind::kBeforeFlush && chosen.occasion != Occasion::kFlush)
+    remarks.push_back("The last flush has no moment of its own. Writes between " +
+                      FormatIsoTime(chosen.time_ms) + " and the flush are missing.");
   for (const BackupName& name : catalog.Finished()) {
     if (name.occasion != Occasion::kFlush || name.time_ms >= chosen.time_ms ||
         name.time_ms < chosen.time_ms - kShortlyMs)
@@ -112,7 +116,7 @@ OrError<Extracted> ExtractBackup(FileStore& store, const RestoreRequest& request
 
   Extracted extracted{.time_ms = chain->back().time_ms,
                       .full_ms = chain->front().time_ms,
-                      .remarks = RemarksOn(*catalog, chain->back())};
+                      .remarks = RemarksOn(*catalog, request.when, chain->back())};
   size_t all_files = 1;
   for (const BackupName& name : *chain) all_files += catalog->FilesOf(name);
   OrError<BackupHead> head;

@@ -56,10 +56,12 @@ OrError<RestoreRequest> ParseRestoreRequest(Args words, int64_t now_ms) {
       request.with_users = true;
     } else if (word == "commit") {
       request.commits = true;
+    } else if (word == "force") {
+      request.is_forced = true;
     } else {
       return std::unexpected(
           "syntax error at " + Quoted(words[i].substr(0, 64)) +
-          "; the options are DB index, MATCH pattern, USERS and COMMIT, each once");
+          "; the options are DB index, MATCH pattern, USERS, COMMIT and FORCE, each once");
     }
   }
   return request;

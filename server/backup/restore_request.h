@@ -1,6 +1,6 @@
 // What to restore, as DYN.BACKUP RESTORE and --export-backup say it:
 //
-//   TIME [DB index] [MATCH pattern] [USERS] [COMMIT]
+//   TIME [DB index] [MATCH pattern] [USERS] [COMMIT] [FORCE]
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace cartwheel::server {
 struct RestoreTime {
   enum class Kind : uint8_t { kAt, kLatest, kBeforeFlush };
   Kind kind = Kind::kAt;
-  int64_t unix_ms = 0;
+  int64_t unix_ms = 0;  // with kBeforeFlush: what the node knows of it, which may not be stored yet
 };
 
 struct RestoreRequest {
@@ -25,6 +25,7 @@ struct RestoreRequest {
   std::optional<std::string> pattern{};
   bool with_users = false;
   bool commits = false;
+  bool is_forced = false;  // it may delete keys that the backups lack
 
   bool is_of_all() const { return !database && !pattern; }
   bool Covers(const cluster::KeyRef& stored) const;

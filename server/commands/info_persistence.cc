@@ -141,19 +141,19 @@ void AddImportInfo(const Parts& parts, InfoText& text) {
 
 void AddBackupInfo(const Parts& parts, Now now, InfoText& text) {
   if (parts.config.backup.empty()) return;
-  const BackupStatus& status = parts.backups.status();
+  const BackupStatus& status = parts.backups.office.status();
   const auto writer = WriterOfBackups(parts.member);
   text.Section("Backup");
-  text.Add("backup_age_seconds", parts.backups.AgeSeconds(now));
+  text.Add("backup_age_seconds", parts.backups.office.AgeSeconds(now));
   text.Add("backup_last_time", status.covered_ms / 1000);
   text.Add("backup_last_full_time", status.full_ms / 1000);
   text.Add("backup_writer", writer ? parts.member.AddressOf(*writer) : "");
   text.Add("backup_waiting_bytes", status.waiting_bytes);
   text.Add("backup_failing", status.error.empty() ? 0 : 1);
   text.Add("backup_error", status.error);
-  if (const Progress* const progress = parts.backups.backup_progress())
+  if (const Progress* const progress = parts.backups.office.progress())
     text.Add("backup_percent", 100 * progress->share(), 1);
-  if (const Progress* const progress = parts.backups.restore_progress()) {
+  if (const Progress* const progress = parts.backups.tasks.restore_progress()) {
     text.Add("restore_step", progress->what());
     text.Add("restore_percent", 100 * progress->share(), 1);
     text.Add("restore_seconds_left", progress->SecondsLeft().value_or(-1));

@@ -6,6 +6,7 @@
 #include "server/calls/cluster_calls.h"
 #include "server/client/session.h"
 #include "server/commands/operator_log.h"
+#include "server/core/backups.h"
 #include "server/core/block_runner.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
@@ -13,10 +14,13 @@
 
 namespace cartwheel::server {
 
-void WalkKeyspace(CommandContext& context, Calls& calls) {
+void WalkKeyspace(CommandContext& context, Calls& calls, Backups& backups) {
   auto request = ParseKeyspaceRequest(context.command, context.args);
   if (!request) return context.reply.Error(request.error());
-  if (request->Flushes()) LogOperatorsCommand(context);
+  if (request->Flushes()) {
+    LogOperatorsCommand(context);
+    backups.flushes.NoteFlush(context.session, context.now);
+  }
   calls.Walk(context.session, context.command, *std::move(request), context.now);
 }
 

@@ -1,31 +1,37 @@
-// The work of the DYN.BACKUP commands. A task goes on if its client leaves.
+// The DYN.BACKUP commands that run at this node, with the clients that wait for them.
 #pragma once
 
+#include <list>
 #include <memory>
-#include <optional>
 #include <string>
 
-#include "server/backup/restore_request.h"
-#include "server/core/backups.h"
+#include "server/core/backup_task.h"
+#include "server/core/own_client.h"
 
 namespace cartwheel::server {
 
-class BackupTask {
+class BackupTasks {
  public:
-  virtual ~BackupTask() = default;
-  // Call every few milliseconds. Returns the reply at the end.
-  virtual std::optional<std::string> Work(Now now) = 0;
-  // Only a restore has one.
-  virtual const Progress* progress() const { return nullptr; }
+  // `parts` must outlive this object.
+  explicit BackupTasks(const BackupParts& parts);
+
+  // Returns why no task can begin, or "".
+  std::string WhyNone() const;
+  // The task's result is the caller's reply.
+  void Begin(std::unique_ptr<BackupTask> task, Session& caller);
+  // Returns when to call it again at the latest.
+  int64_t Work(Now now);
+  // Returns nullptr unless a restore runs.
+  const Progress* restore_progress() const;
+
+ private:
+  struct Running {
+    std::unique_ptr<BackupTask> task;
+    Caller caller;
+  };
+
+  const BackupParts& parts_;
+  std::list<Running> running_;
 };
-
-// The parts must outlive the task.
-std::unique_ptr<BackupTask> NewListTask(const Backups::Parts& parts, Now now);
-std::unique_ptr<BackupTask> NewFullBackupTask(const Backups::Parts& parts, bool takes_over);
-std::unique_ptr<BackupTask> NewRestoreTask(const Backups::Parts& parts, RestoreRequest request,
-                                           Now now);
-
-// Removes what a restore has left in the data directory when the process ended.
-void RemoveFilesOfRestores(const Config& config);
 
 }  // namespace cartwheel::server

@@ -1,89 +1,31 @@
-// This node's part in the backups (docs/backups.md). It runs the writer if it is the node for that,
-// and otherwise hears the writer's status. It also keeps the clients that wait for a backup or a
-// restore.
+// This node's part in the backups (docs/backups.md).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
-#include <list>
-#include <map>
-#include <memory>
-#include <string>
-#include <vector>
 
-#include "server/client/clients.h"
-#include "server/moment/mailbox.h"
-#include "server/text/progress.h"
-#include "storage/engine.h"
+#include "server/core/backup_office.h"
+#include "server/core/backup_tasks.h"
+#include "server/core/flush_gate.h"
 
 namespace cartwheel::server {
 
-class AccessControl;
-class BackupQuestion;
-class BackupTask;
-class BackupWriter;
-class BlockRunner;
-class Moments;
-class OwnSeries;
-struct Transfers;
+struct Backups {
+  Backups(const BackupParts& all, uint64_t seed, Now now)
+      : parts(all), office(parts, seed, now), due_us(all.config.backup.empty() ? INT64_MAX : 0) {}
 
-class Backups {
- public:
-  struct Parts {
-    const Config& config;
-    Member& member;
-    storage::Engine& engine;
-    Moments& moments;
-    Clients& clients;
-    const BlockRunner& blocks;
-    AccessControl& access;
-    Transfers& transfers;
-  };
+  void Wake() { due_us = 0; }
+  void Work(Now now) {
+    const int64_t of_office_us = office.Work(now);
+    flushes.Work(now);
+    due_us = std::min(of_office_us, tasks.Work(now));
+  }
 
-  // The parts must outlive this object.
-  Backups(const Parts& parts, uint64_t seed, Now now);
-  ~Backups();
-
-  // Returns true, and holds the client, if its command flushes keys and the moment before that is
-  // not taken yet.
-  bool HoldIfFlush(Session& session, const Command& command, Now now);
-
-  // Returns why no task can begin, or "".
-  std::string WhyNoTask() const;
-  // The task's result is the caller's reply.
-  void Begin(std::unique_ptr<BackupTask> task, Session& caller);
-  const Parts& parts() const { return parts_; }
-
-  void PeerUp(cluster::NodeId peer);
-  void Wake() { due_us_ = 0; }
-  int64_t due_us() const { return due_us_; }
-  void Work(Now now);
-
-  const BackupStatus& status() const { return status_; }
-  // Without any backup, it returns the time since this node's start.
-  int64_t AgeSeconds(Now now) const;
-  // These return nullptr unless such work is under way at this node.
-  const Progress* backup_progress() const;
-  const Progress* restore_progress() const;
-
- private:
-  struct Running;
-
-  void Write(Now now);
-  void ReadLetters();
-  void TakeStatus(BackupStatus status);
-  void ReleaseFlushes(Now now);
-
-  Parts parts_;
-  Mailbox mailbox_;
-  std::unique_ptr<OwnSeries> series_;
-  std::unique_ptr<BackupWriter> writer_;  // from the first time that this node is the writer
-  bool is_writer_ = false;
-  BackupStatus status_;
-  std::map<SessionId, std::unique_ptr<BackupQuestion>> flushes_;
-  std::list<Running> tasks_;
-  int64_t started_ms_;
-  int64_t tell_at_us_ = 0;
-  int64_t due_us_;
+  const BackupParts parts;
+  BackupOffice office;
+  BackupTasks tasks{parts};
+  FlushGate flushes{parts, office, tasks};
+  int64_t due_us;
 };
 
 }  // namespace cartwheel::server

@@ -272,7 +272,7 @@ Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
     Enqueue(session, *command, args);
   } else if (parts_.calls.HoldIfNeeded(session, *command, args) ||
              (!parts_.config.backup.empty() &&
-              parts_.backups.HoldIfFlush(session, *command, now))) {
+              parts_.backups.flushes.HoldIfFlush(session, *command, now))) {
     return Fate::kStays;
   } else {
     RunCommand(session, *command, args, now);

@@ -65,10 +65,10 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
           .exporter = {transfers_.dialer, options_.config, moments_->post(), blocks_, clients_,
                        options_.seed},
           .replicas = {options_.config, replica_, member_, clients_, audience_, key_news_}},
-      backups_(std::make_unique<Backups>(
-          Backups::Parts{options_.config, member_, replica_.engine(), *moments_, clients_, blocks_,
-                         access_, transfers_},
-          options_.seed, now)),
+      backups_(
+          std::make_unique<Backups>(BackupParts{options_.config, member_, replica_.engine(),
+                                                *moments_, clients_, blocks_, access_, transfers_},
+                                    options_.seed, now)),
       saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
              lifecycle_, transfers_.exporter, now),
       sentinel_(options_.config, member_, clients_),
@@ -168,7 +168,7 @@ void Server::PeerUp(cluster::NodeId peer, Now now) {
   audience_.PeerUp(peer);
   oversight_.PeerUp(peer);
   sentinel_.PeerUp(peer);
-  backups_->PeerUp(peer);
+  backups_->office.PeerUp(peer);
   key_news_.OnLink();
   member_.AfterPeerUp(now);
 }
@@ -261,7 +261,7 @@ std::string Server::TakePeerOutput(cluster::NodeId peer) {
 void Server::Tick(Now now) {
   upkeep_.TickEngine(now);
   transfers_.Tick(now);
-  if (now.monotonic_us >= backups_->due_us()) backups_->Work(now);
+  if (now.monotonic_us >= backups_->due_us) backups_->Work(now);
   pauses_.Tick(now);
   member_.Tick(now);
   calls_->Tick(now);
@@ -291,7 +291,7 @@ int64_t Server::NextDeadline() const {
   if (blocks_.paused()) return 0;
   return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
                    member_.NextDeadline(), calls_->NextDeadline(), audience_.NextDeadline(),
-                   pauses_.NextDeadline(), moments_->NextDeadline(), backups_->due_us(),
+                   pauses_.NextDeadline(), moments_->NextDeadline(), backups_->due_us,
                    spanning_ == nullptr ? INT64_MAX : spanning_->NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
 }

@@ -30,16 +30,17 @@ auto TalkFields(Pieces& it) {
   return std::tie(it.error, it.bytes, it.next);
 }
 auto TalkFields(BackupStatus& it) {
-  return std::tie(it.covered_ms, it.full_ms, it.oldest_base_ms, it.waiting_bytes, it.error);
+  return std::tie(it.taken_ms, it.covered_ms, it.full_ms, it.oldest_base_ms, it.waiting_bytes,
+                  it.error);
 }
 auto TalkFields(BackupNews& it) {
-  return std::tie(it.series, it.is_of_writer, it.status);
+  return std::tie(it.series, it.is_of_writer, it.status, it.before_flush_ms);
 }
 auto TalkFields(AskBackup& it) {
   return std::tie(it.occasion);
 }
 auto TalkFields(BackupAnswer& it) {
-  return std::tie(it.error);
+  return std::tie(it.error, it.moment_ms);
 }
 auto TalkFields(LinkLost&) {
   return std::tie();

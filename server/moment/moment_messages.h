@@ -83,6 +83,7 @@ struct Pieces {
 // ---- backups
 
 struct BackupStatus {
+  int64_t taken_ms = 0;        // the newest moment, which may not be stored yet
   int64_t covered_ms = 0;      // the newest time that can be restored
   int64_t full_ms = 0;         // the newest full backup
   int64_t oldest_base_ms = 0;  // no moment is going to have an earlier base
@@ -94,6 +95,7 @@ struct BackupNews {
   std::vector<uint64_t> series{};  // as in backup/own_series.h
   bool is_of_writer = false;
   BackupStatus status{};
+  int64_t before_flush_ms = 0;  // as in LatestBackup
 };
 
 enum class Occasion : uint8_t {
@@ -111,6 +113,7 @@ struct AskBackup {
 
 struct BackupAnswer {
   std::string error{};
+  int64_t moment_ms = 0;  // the newest moment that is taken; for kReading, that is stored
 };
 
 // Each mailbox gets this from its own node when the link to the "sender" has broken.

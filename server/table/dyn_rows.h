@@ -41,7 +41,7 @@ inline constexpr Command kDynRows[] = {
      .traits = kNeedsReplica,
      .group = "dynamo",
      .complexity = "O(N), N being the size of the backup",
-     .syntax = "time [DB index] [MATCH pattern] [USERS] [COMMIT]",
+     .syntax = "time [DB index] [MATCH pattern] [USERS] [COMMIT] [FORCE]",
      .summary = "Brings keys back to what they were at a time.",
      .note = "The time is LATEST, BEFORE-FLUSH, or like 2027-03-01T14:30:00Z or -10m. Without "
              "COMMIT it only says what it would do."},

@@ -165,7 +165,7 @@ void LatencyReset(CommandContext& context, Telemetry& telemetry);
 void LatencyDoctor(CommandContext& context, const Config& config, Telemetry& telemetry);
 
 // commands/keyspace.cc
-void WalkKeyspace(CommandContext& context, Calls& calls);
+void WalkKeyspace(CommandContext& context, Calls& calls, Backups& backups);
 void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
             ClusterCalls* cluster_calls);
 

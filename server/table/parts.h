@@ -14,6 +14,7 @@ class Replica;
 
 namespace cartwheel::server {
 
+struct Backups;
 struct CommandContext;
 struct Config;
 struct Oversight;
@@ -21,7 +22,6 @@ struct ServerOptions;
 struct Transfers;
 class AccessControl;
 class Audience;
-class Backups;
 class BlockRunner;
 class Calls;
 class Clients;

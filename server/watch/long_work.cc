@@ -71,7 +71,7 @@ uint64_t LongWork::CopiesToMove(const cluster::Topology& topology) {
 std::vector<const Progress*> LongWork::UnderWay() const {
   std::vector<const Progress*> all = {
       parts_.transfers.importer.progress(), parts_.transfers.exporter.progress(),
-      parts_.backups.backup_progress(), parts_.backups.restore_progress()};
+      parts_.backups.office.progress(), parts_.backups.tasks.restore_progress()};
   for (const auto* const each : {&moves_.progress, &filling_.progress, &flush_})
     all.push_back(*each ? &**each : nullptr);
   std::erase(all, nullptr);

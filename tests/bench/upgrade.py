@@ -8,6 +8,7 @@ twice, or if a node that is not restarting gives an error. During a restart, a w
 """
 import argparse
 import itertools
+import subprocess
 import sys
 import threading
 import time
@@ -131,6 +132,14 @@ class Load(threading.Thread):
         return not (lost or doubled or self.errors) and 0 < self.counted <= count <= self.counted + self.counts_in_doubt
 
 
+def check_export(server, load):
+    """Beside release 0.3 there are no moments, and an export scans the keys."""
+    items = [read[2] for read, _ in list(load.items) if read[0] == "HGET"]
+    file = subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", "-"], capture_output=True, timeout=60).stdout
+    if not all(item.encode() in file for item in ["count", *items]):
+        load.errors.append(f"{server.name}: its RDB file is not whole")
+
+
 def upgrade_and_go_back(system, options):
     try:
         await_all_copies(system.servers)
@@ -148,6 +157,8 @@ def upgrade_and_go_back(system, options):
             time.sleep(2)
             await_all_copies(system.servers)
             load.restarting = None
+            if binary == options.server:
+                check_export(server, load)
         load.ends = True
         load.join()
         return load.judge()

@@ -119,7 +119,7 @@ class Directory(unittest.TestCase):
         nodes = start(self.lab, 3, "--backup", self.location)
         restore(nodes[0], "LATEST", "COMMIT")
         after.check(nodes[1], lost - 10, time.time())
-        restore(nodes[0], "BEFORE-FLUSH", "COMMIT")
+        restore(nodes[0], "BEFORE-FLUSH", "COMMIT", "FORCE")
         before.check(nodes[1], sent, done)
 
 

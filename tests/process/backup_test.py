@@ -22,6 +22,20 @@ class Case(unittest.TestCase):
         until(lambda: nodes[0].info("backup_last_time"))
         return nodes
 
+    def restore_parts(self, node):
+        other = node.connect(db=1)
+        for client in node.client, other:
+            client.mset({"a1": "old", "b": "old"})
+        node("DYN.BACKUP", "NOW")
+        then = node("DYN.BACKUP", "LIST")[-2].split()[0]
+        for client in node.client, other:
+            client.mset({"a1": "new", "a2": "new", "b": "new"})
+        restore(node, then, "MATCH", "a*", "DB", 1, "COMMIT")
+        self.assertEqual(node("MGET", "a1", "a2", "b"), [b"new"] * 3)
+        restore(node, then, "DB", 0, "COMMIT")
+        self.assertEqual(node("MGET", "a1", "a2", "b"), [b"old", None, b"old"])
+        self.assertEqual(other.mget("a1", "a2", "b"), [b"old", None, b"new"])
+
 
 class Alone(Case):
     def test_a_flush_is_undone_and_so_is_the_restore(self):
@@ -42,19 +56,19 @@ class Alone(Case):
         self.assertEqual(node("KEYS", "*"), [b"later"])
 
     def test_a_pattern_or_a_database_leaves_the_other_keys_alone(self):
-        [node] = self.start(1, "--save", "")
-        other = node.connect(db=1)
-        for client in node.client, other:
-            client.mset({"a1": "old", "b": "old"})
+        self.restore_parts(*self.start(1, "--save", ""))
+
+    def test_no_earlier_flush_stands_in_for_that_of_a_script(self):
+        [node] = self.start(1)
+        node("SET", "key", "first")
+        node("FLUSHALL")
+        node("SET", "key", "second")
         node("DYN.BACKUP", "NOW")
-        then = node("DYN.BACKUP", "LIST")[-2].split()[0]
-        for client in node.client, other:
-            client.mset({"a1": "new", "a2": "new", "b": "new"})
-        restore(node, then, "MATCH", "a*", "DB", 1, "COMMIT")
-        self.assertEqual(node("MGET", "a1", "a2", "b"), [b"new"] * 3)
-        restore(node, then, "DB", 0, "COMMIT")
-        self.assertEqual(node("MGET", "a1", "a2", "b"), [b"old", None, b"old"])
-        self.assertEqual(other.mget("a1", "a2", "b"), [b"old", None, b"new"])
+        node("EVAL", "redis.call('flushall')", 0)
+        self.assertIn("no moment of its own", restore(node, "BEFORE-FLUSH", "COMMIT"))
+        self.assertEqual(node("GET", "key"), b"second")
+        output = tool("--export-backup", self.location, self.lab.directory / "out.rdb", "BEFORE-FLUSH")[1]
+        self.assertIn("no moment of its own", output)
 
     def test_damage_is_named_and_changes_no_key(self):
         [node] = self.start(1)
@@ -95,6 +109,9 @@ class Alone(Case):
 
 
 class Cluster(Case):
+    def test_a_pattern_or_a_database_leaves_the_other_keys_alone(self):
+        self.restore_parts(self.start(5)[0])
+
     def test_a_flush_under_load_is_undone_after_the_writer_has_died(self):
         nodes = self.start(5)
         with Load(nodes[:3]) as load:
@@ -120,6 +137,10 @@ class Cluster(Case):
         nodes = start(self.lab, 3, "--backup", self.location)
         until(lambda: "another cluster" in nodes[0].info("backup_error"))
         restore(nodes[0], "LATEST", "USERS", "COMMIT")
+        nodes[1]("SET", "in no backup", 1)
+        self.assertRaisesRegex(redis.ResponseError, "could not be undone", restore, nodes[0], "LATEST", "COMMIT")
+        self.assertEqual(nodes[1]("GET", "in no backup"), b"1")
+        restore(nodes[0], "LATEST", "COMMIT", "FORCE")
         self.assertEqual(differing_keys(old, nodes[1]), [])
         self.assertEqual(nodes[2]("ACL", "LIST"), old("ACL", "LIST"))
         self.assertEqual(nodes[0]("DYN.BACKUP", "NOW", "TAKEOVER"), b"OK")

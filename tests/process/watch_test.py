@@ -168,7 +168,7 @@ class Watch(unittest.TestCase):
         subprocess.run(["promtool", "check", "config", ROOT / "docker/prometheus.yaml"], check=True)
         subprocess.run(["promtool", "check", "metrics"], input=get(f"http://{address_of(node)}/metrics"), check=True)
         queries = re.findall(r"cartwheel_\w+", (ROOT / "docker/alerts.yaml").read_text())
-        queries = [query for query in queries if not re.search("certificate|region", query)]  # other tests have these
+        queries = [query for query in queries if not re.search("certificate|region|backup", query)]  # other tests have these
         subprocess.run(["promtool", "test", "rules", ROOT / "tests/process/alerts_test.yaml"], check=True)
         queries += [panel["targets"][0]["expr"] for panel in json.loads((ROOT / "docker/grafana.json").read_text())["panels"]]
         for query in queries:
@@ -211,6 +211,19 @@ class Watch(unittest.TestCase):
         page.shoot("6-region-lost-at-a-follower")
         page.shoot("6-region-lost-phone", width=360)
         self.assertEqual(page.browser.get_log("browser"), [])
+
+    def test_the_backups_fail(self):
+        location = self.lab.directory / "backups"
+        node = self.lab.cartwheel("--metrics-port", free_port(), "--backup", location)
+        prometheus, page = Prometheus(self.lab, [node]), Page(self.lab, f"http://{address_of(node)}/")
+        until(lambda: prometheus.query("cartwheel_backup_age_seconds < 10"))
+        page.shows("#about", "backup .* ago")
+        location.rename(self.lab.directory / "away")
+        location.touch()
+        node("SET", "key", 1)
+        page.shows("#verdict", "The backups fail: .*Not a directory")
+        until(lambda: prometheus.query('ALERTS{alertname="CartwheelBackupFails"}'))
+        page.shoot("8-backups-fail")
 
     def test_a_node_alone_with_a_password(self):
         node = self.lab.cartwheel("--metrics-port", free_port())

@@ -22,7 +22,7 @@ class BackupFiles : public testing::Test {
  protected:
   BackupFiles() {
     for (const BackupName& name : names_) Write(name.Text());
-    EXPECT_TRUE(WriteLatest(*store_, {1, 60, 40}));
+    EXPECT_TRUE(WriteLatest(*store_, {1, 60, 40, 50}));
   }
   void Write(const std::string& name) {
     EXPECT_TRUE(WriteBackupFile(*store_, name, BackupHead().Encode()));
@@ -65,6 +65,12 @@ TEST_F(BackupFiles, EachMissingFileThatATimeNeedsIsNamed) {
 TEST_F(BackupFiles, NoEarlierFlushStandsInForAMissingOne) {
   ASSERT_TRUE(store_->Delete(names_[4].Text()));
   EXPECT_THAT(ChainFor({kBeforeFlush}), HasSubstr("is missing"));
+}
+
+TEST_F(BackupFiles, AFlushWithoutItsOwnMomentGetsTheLastOneBeforeIt) {
+  ASSERT_TRUE(WriteLatest(*store_, {1, 60, 40, 45}));
+  EXPECT_EQ(ChainFor({kBeforeFlush}), "40 ") << "the moment at 50 came too late";
+  EXPECT_EQ(ChainFor({kBeforeFlush, 60}), "40 50 60 ");
 }
 
 TEST_F(BackupFiles, AnUnfinishedFullBackupIsNoDamage) {

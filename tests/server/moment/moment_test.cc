@@ -20,6 +20,7 @@
 #include "server/moment/moments.h"
 #include "server/ops/redis_dump.h"
 #include "server/text/text.h"
+#include "server/transfer/moment_export.h"
 #include "server/transfer/rdb_writer.h"
 #include "tests/random.h"
 #include "tests/server/cluster_tester.h"
@@ -44,7 +45,7 @@ class Nodes {
 
   ClusterTester& cluster() { return *cluster_; }
   ServerTester& at(size_t node) { return alone_ ? *alone_ : cluster_->at(node); }
-  Moments& MomentsAt(size_t node) { return at(node).server().parts().backups.parts().moments; }
+  Moments& MomentsAt(size_t node) { return at(node).server().parts().backups.parts.moments; }
   void Hop() { alone_ ? alone_->EndTurn() : void(cluster_->Hop()); }
   void Advance(int64_t us) { alone_ ? alone_->Advance(us) : cluster_->Advance(us); }
   resp::Reply Ask(size_t node, const std::string& line) {
