@@ -11,6 +11,7 @@
 #include "cluster/record/hyperloglog.h"
 #include "cluster/replica/usage_sketch.h"
 #include "server/ops/bits.h"
+#include "server/ops/bounded_increment.h"
 #include "server/ops/collections.h"
 #include "server/ops/dyn.h"
 #include "server/ops/field_expiry.h"
@@ -36,7 +37,7 @@ namespace cartwheel::server {
 
 using Operation = std::variant<
     GetOp, SetOp, SetNxOp, GetDelOp, DelIfOp, DigestOp, GetExOp, MGetOp, MSetOp, MSetNxOp, MSetExOp,
-    AppendOp, StrLenOp, GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, LcsOp, DelOp,
+    AppendOp, StrLenOp, GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, IncrExOp, LcsOp, DelOp,
     DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp, RenameOp, CopyOp, MoveOp, SwapOp,
     ObjectOp, MemoryUsageOp, DumpOp, RestoreOp, SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitOpOp,
     BitFieldOp, DynGetOp, DynSetOp, DynDelOp, DynVersionOp, DynTokenOp, SizeOp, ScanItemsOp, HSetOp,

@@ -44,6 +44,9 @@ ParseResult ParseLcs(Args args, const ParseContext& context, OperationRequest& r
 std::expected<ExpiryOption, std::string> ParseSetExpiry(Args options,
                                                         std::string_view command_name);
 
+// bounded_increment.cc
+ParseResult ParseIncrEx(Args args, const ParseContext& context, OperationRequest& request);
+
 // keys_parse.cc
 ParseResult ParseDel(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDeleteExpired(Args args, const ParseContext& context, OperationRequest& request);

@@ -45,7 +45,6 @@ constexpr MissingCommand kMissing[] = {
     {"xidmprecord", "stream", "give XADD an id of your own, which a repetition cannot add again",
      kLater},
     {"xnack", "stream", "XCLAIM with TIME 0 lets other consumers claim an entry at once", kLater},
-    {"increx", "string", "use INCRBY and EXPIRE in a transaction", kLater},
     {"arcount", "array", kArrays, kLater},
     {"ardel", "array", kArrays, kLater},
     {"ardelrange", "array", kArrays, kLater},

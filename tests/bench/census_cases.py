@@ -110,6 +110,7 @@ SHAPES = [
         INCRBY k{i} 5
         DECRBY k{i} 5
         INCRBYFLOAT j{i} 0.5
+        INCREX k{i} EX 3600 ENX; PERSIST k{i} | INCR k{i}; EXPIRE k{i} 3600 NX; PERSIST k{i}
         HSET new{n} user ann; EXPIRE new{n} 3600; DEL new{n}
         SCAN 0
         KEYS k{i}
