@@ -43,7 +43,7 @@ void Blocking::Do(KeyWaits::Ended& output, cluster::Time /*now*/) {
 void Blocking::WakeFor(const cluster::KeyRef& ref, cluster::Time now) {
   cluster::Loaded loaded;
   const auto items = LoadItems(store_, ref, now.unix_ms, loaded);
-  Supply supply(items.get());
+  Supply supply(items.get(), now.unix_ms);
   for (const AwaitedKeys::Client& client : awaited_keys_.Wake(ref, supply, now.monotonic_us)) {
     if (client.gateway == cluster_.self) {
       waits_.Ready(client.wait, ref.key);
@@ -51,6 +51,7 @@ void Blocking::WakeFor(const cluster::KeyRef& ref, cluster::Time now) {
       node_.peers().Send(client.gateway, cluster::KeyReady{.wait = client.wait, .ref = ref});
     }
   }
+  awaited_keys_.AwaitGrowth(ref, supply, now.monotonic_us);
 }
 
 void Blocking::OnMessage(cluster::NodeId from, const cluster::Message& message, cluster::Time now) {

@@ -122,8 +122,9 @@ void LocalCalls::ServeBlocked(Now now) {
     cluster::Loaded loaded;
     for (AwaitedKeys::Client client;;) {
       const auto items = LoadItems(replica_, ref, now.unix_ms(), loaded);
-      Supply supply(items.get());
+      Supply supply(items.get(), now.unix_ms());
       const auto next = clients_.awaited_keys().Next(*key, supply, client);
+      clients_.awaited_keys().AwaitGrowth(ref, supply, now.monotonic_us);
       if (!next) break;
       client = *next;
       TryToServe(*clients_.Find(client.wait), ref, now);

@@ -37,6 +37,8 @@ class LocalCalls final : public Calls {
                   Now now) override;
   void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) override;
   void ServeBlocked(Now now) override;
+  void Tick(Now now) override { clients_.awaited_keys().OnTime(now.monotonic_us); }
+  int64_t NextDeadline() const override { return clients_.awaited_keys().NextDeadline(); }
   bool Unblock(const Session& /*session*/, std::string_view /*error*/) override { return false; }
   void Forget(const Session& /*session*/) override {}
   bool has_copies() const override { return !copies_.empty(); }

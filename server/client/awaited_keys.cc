@@ -13,6 +13,7 @@ void AwaitedKeys::Add(const StoredKey& key, const Client& client, Wanted wanted)
   if (!is_new) return;
   queue.group_readers += added->second.wanted.is_of_group() ? 1 : 0;
   changed_.Follow({key.first, key.second});
+  if (added->second.wanted.claims()) changed_.LookAgain({key.first, key.second});
 }
 
 std::optional<AwaitedKeys::Client> AwaitedKeys::Next(const StoredKey& key, Supply& supply,
@@ -24,6 +25,17 @@ std::optional<AwaitedKeys::Client> AwaitedKeys::Next(const StoredKey& key, Suppl
     if (supply.Take(next->second.wanted)) return next->first;
   }
   return std::nullopt;
+}
+
+void AwaitedKeys::AwaitGrowth(const cluster::KeyRef& ref, const Supply& supply, int64_t now_us) {
+  constexpr int64_t kLongestMs = 5000;  // idle times follow the wall clock, which may jump
+  const std::optional<int64_t> in_ms = supply.grows_in_ms();
+  if (!in_ms) return;
+  const int64_t at_us = now_us + std::min(*in_ms, kLongestMs) * 1000;
+  const auto found = keys_.find(ref);
+  if (found == keys_.end() || found->second.grows_at_us <= at_us) return;
+  growing_.erase({std::exchange(found->second.grows_at_us, at_us), found->first});
+  growing_.emplace(at_us, found->first);
 }
 
 // What came between the client's last look and now counts as a change.
@@ -60,6 +72,11 @@ std::vector<AwaitedKeys::Client> AwaitedKeys::Wake(const cluster::KeyRef& ref, S
 }
 
 void AwaitedKeys::OnTime(int64_t now_us) {
+  while (!growing_.empty() && growing_.begin()->first <= now_us) {
+    const StoredKey key = growing_.extract(growing_.begin()).value().second;
+    keys_.at(key).grows_at_us = INT64_MAX;
+    changed_.LookAgain({key.first, key.second});
+  }
   while (NextDeadline() <= now_us) {
     const auto [until_us, client, key] = *due_.begin();
     Forget(key, client);
@@ -80,7 +97,10 @@ void AwaitedKeys::Forget(const StoredKey& key, const Client& client) {
   if (waiting.empty()) return;
   if (!due_.empty()) due_.erase({waiting.mapped().until_us, client, key});
   found->second.group_readers -= waiting.mapped().wanted.is_of_group() ? 1 : 0;
-  if (found->second.clients.empty()) keys_.erase(found);
+  if (found->second.clients.empty()) {
+    if (!growing_.empty()) growing_.erase({found->second.grows_at_us, key});
+    keys_.erase(found);
+  }
   changed_.Unfollow({key.first, key.second});
   if (waiting.mapped().is_awake) changed_.LookAgain({key.first, key.second});
 }

@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "cluster/base/node_id.h"
@@ -47,6 +48,8 @@ class AwaitedKeys {
   void Forget(const StoredKey& key, const Client& client);
   // Returns the first client behind `after` that the supply is for, or nullopt if there is none.
   std::optional<Client> Next(const StoredKey& key, Supply& supply, const Client& after) const;
+  // Call it after Next or Wake. The key counts as changed when time has made the supply grow.
+  void AwaitGrowth(const cluster::KeyRef& ref, const Supply& supply, int64_t now_us);
 
   size_t key_count() const { return keys_.size(); }
   // Returns how many of the keys have a client that is also woken when its key goes.
@@ -63,9 +66,14 @@ class AwaitedKeys {
   // Returns the clients that are to be told of the supply.
   std::vector<Client> Wake(const cluster::KeyRef& ref, Supply& supply, int64_t now_us);
 
-  // Forgets the silent clients.
+  // ---- time
+
+  // Forgets the silent clients, and reports the keys whose supply has grown.
   void OnTime(int64_t now_us);
-  int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : std::get<0>(*due_.begin()); }
+  int64_t NextDeadline() const {
+    return std::min(due_.empty() ? INT64_MAX : std::get<0>(*due_.begin()),
+                    growing_.empty() ? INT64_MAX : growing_.begin()->first);
+  }
 
  private:
   struct Waiting {
@@ -77,6 +85,7 @@ class AwaitedKeys {
   struct Queue {
     std::map<Client, Waiting> clients;
     size_t group_readers = 0;
+    int64_t grows_at_us = INT64_MAX;  // its time in growing_
 
     bool MayTakeFrom(const Supply& supply) const {
       return !supply.is_used_up() || group_readers > 0;
@@ -88,6 +97,7 @@ class AwaitedKeys {
   ChangedKeys& changed_;
   KeyMap<Queue> keys_;
   std::set<std::tuple<int64_t, Client, StoredKey>> due_;  // of those that were heard of
+  std::set<std::pair<int64_t, StoredKey>> growing_;
 };
 
 }  // namespace cartwheel::server

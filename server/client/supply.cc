@@ -1,5 +1,7 @@
 #include "server/client/supply.h"
 
+#include <algorithm>
+
 #include "server/ops/stream.h"
 #include "server/ops/stream_reads.h"
 
@@ -9,8 +11,12 @@ bool Wanted::is_of_group() const {
   return type == cluster::Type::kStream && AwaitedEntries::Decode(of_stream).group;
 }
 
-Supply::Supply(cluster::Collection* items)
-    : items_(items), left_(items == nullptr ? 0 : items->size()) {}
+bool Wanted::claims() const {
+  return type == cluster::Type::kStream && AwaitedEntries::Decode(of_stream).claims_after_ms;
+}
+
+Supply::Supply(cluster::Collection* items, int64_t now_ms)
+    : items_(items), now_ms_(now_ms), left_(items == nullptr ? 0 : items->size()) {}
 
 bool Supply::Take(const Wanted& wanted) {
   if (items_ == nullptr || items_->type() != wanted.type) return wanted.is_of_group();
@@ -32,7 +38,31 @@ bool Supply::Take(const Wanted& wanted) {
         left_by_group_.emplace(*awaited.group, first ? stream.CountEntries({.first = *first}) : 0)
             .first;
   }
-  return take_one(left->second);
+  return take_one(left->second) ||
+         (awaited.claims_after_ms && TakeIdle(*awaited.group, *awaited.claims_after_ms));
+}
+
+// Idle entries wake one client of their group. Its claim changes the key, which wakes the next one.
+bool Supply::TakeIdle(std::string_view group, int64_t least_idle_ms) {
+  const auto [found, is_new] = idle_ms_by_group_.try_emplace(std::string(group));
+  std::optional<int64_t>& longest = found->second;
+  if (is_new) {
+    Stream stream(*items_);
+    stream.ForEachPending(stream.FindGroup(group).value_or(StreamGroup()), {},
+                          [&](const PendingEntry& pending) {
+                            const int64_t idle_ms = pending.IdleMs(now_ms_);
+                            if (idle_ms > longest.value_or(-1) && stream.FindEntry(pending.id))
+                              longest = idle_ms;
+                            return true;
+                          });
+  }
+  if (!longest) return false;
+  if (*longest < least_idle_ms) {
+    grows_in_ms_ = std::min(grows_in_ms_.value_or(INT64_MAX), least_idle_ms - *longest);
+    return false;
+  }
+  longest.reset();
+  return true;
 }
 
 }  // namespace cartwheel::server

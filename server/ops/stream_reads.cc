@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "cluster/base/byte_fields.h"
 #include "cluster/base/stored_name.h"
@@ -59,7 +60,7 @@ void BeginEntriesOf(std::string_view key, size_t entries, resp::ReplyWriter& rep
   reply.Array(entries);
 }
 
-// This function and the next two return whether they have replied something of the stream.
+// ReplyEntries, ReadAlone and ReadInGroup return whether they have replied something of the stream.
 bool ReplyEntries(std::string_view key, std::span<const StreamEntry> entries,
                   resp::ReplyWriter& reply) {
   if (entries.empty()) return false;
@@ -103,6 +104,43 @@ void ReadHistory(const XReadOp& op, StreamId after, const StreamGroup& group, St
   }
 }
 
+struct IdleEntry {
+  PendingEntry pending;
+  StreamEntry entry;
+};
+
+// Returns what CLAIM takes, the longest idle first. A deleted entry stays pending, as in Redis.
+std::vector<IdleEntry> FindIdleEntries(const XReadOp& op, uint64_t most, const StreamGroup& group,
+                                       Stream& stream, int64_t now_ms) {
+  std::vector<IdleEntry> found;
+  if (!op.claims_after_ms) return found;
+  std::vector<PendingEntry> heap;
+  stream.ForEachPending(group, {}, [&](const PendingEntry& pending) {
+    if (pending.IdleMs(now_ms) >= *op.claims_after_ms) heap.push_back(pending);
+    return true;
+  });
+  const auto is_later = [](const PendingEntry& a, const PendingEntry& b) {
+    return std::tie(a.delivered_ms, a.id) > std::tie(b.delivered_ms, b.id);
+  };
+  std::ranges::make_heap(heap, is_later);
+  for (; !heap.empty() && found.size() < most; heap.pop_back()) {
+    std::ranges::pop_heap(heap, is_later);
+    if (const auto entry = stream.FindEntry(heap.back().id)) found.push_back({heap.back(), *entry});
+  }
+  return found;
+}
+
+// With CLAIM each entry also has its idle time and the number of its earlier deliveries.
+void ReplyWithClaimed(std::string_view key, std::span<const IdleEntry> claimed,
+                      std::span<const StreamEntry> unread, int64_t now_ms,
+                      resp::ReplyWriter& reply) {
+  if (claimed.empty() && unread.empty()) return;
+  BeginEntriesOf(key, claimed.size() + unread.size(), reply);
+  for (const auto& [pending, entry] : claimed)
+    ReplyEntry(entry, reply, {pending.IdleMs(now_ms), pending.deliveries});
+  for (const StreamEntry& entry : unread) ReplyEntry(entry, reply, {0, 0});
+}
+
 bool ReadInGroup(const XReadOp& op, size_t key, const StreamGroup& of_first, const OpInput& in,
                  OpOutput& out) {
   // A key that is named twice has one collection.
@@ -117,18 +155,29 @@ bool ReadInGroup(const XReadOp& op, size_t key, const StreamGroup& of_first, con
     SeeConsumer(consumer, {op.consumer, in.now_ms}, group, stream, first, out);
     return true;
   }
+  const uint64_t most = std::min(op.most, MostDeliveredTo(op.consumer));
+  const std::vector<IdleEntry> claimed = FindIdleEntries(op, most, group, stream, in.now_ms);
   const std::vector<StreamEntry> entries =
-      EntriesAfter(group.last_id, std::min(op.most, MostDeliveredTo(op.consumer)), stream);
-  const bool has_entries = ReplyEntries(in.keys[key].key, entries, out.reply);
+      EntriesAfter(group.last_id, most - claimed.size(), stream);
+  const bool has_entries = !entries.empty();
+  if (op.claims_after_ms) {
+    ReplyWithClaimed(in.keys[key].key, claimed, entries, in.now_ms, out.reply);
+  } else {
+    ReplyEntries(in.keys[key].key, entries, out.reply);
+  }
   StreamProgress progress(stream);
   for (const StreamEntry& entry : entries) progress.Deliver(entry.id, group);
   if (has_entries) stream.PutGroup(group);
-  const bool is_active = has_entries && op.keeps_pending;
+  const bool is_active = (has_entries && op.keeps_pending) || !claimed.empty();
   SeeConsumer(consumer, {op.consumer, in.now_ms, is_active ? in.now_ms : -1}, group, stream, first,
               out);
-  for (size_t i = 0; is_active && i < entries.size(); ++i)
+  for (size_t i = 0; op.keeps_pending && i < entries.size(); ++i)
     stream.PutPending(group, {entries[i].id, op.consumer, in.now_ms, 1});
-  return has_entries;
+  for (const auto& [pending, entry] : claimed) {
+    const int64_t deliveries = pending.deliveries + (pending.deliveries < INT64_MAX ? 1 : 0);
+    stream.PutPending(group, {pending.id, op.consumer, in.now_ms, deliveries});
+  }
+  return has_entries || !claimed.empty();
 }
 
 ParseResult ParseXReadOption(Args option, bool has_group, XReadOp& op) {
@@ -149,6 +198,15 @@ ParseResult ParseXReadOption(Args option, bool has_group, XReadOp& op) {
     op.most = *number > 0 ? static_cast<uint64_t>(*number) : UINT64_MAX;
     return {};
   }
+  if (EqualsIgnoreCase(option[0], "claim")) {
+    if (!has_group)
+      return Fail(
+          "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.");
+    if (!number) return Fail("ERR min-idle-time is not an integer or out of range");
+    if (*number < 0) return Fail("ERR min-idle-time must be a positive integer");
+    op.claims_after_ms = number;
+    return {};
+  }
   if (!number) return Fail("ERR timeout is not an integer or out of range");
   if (*number < 0) return Fail("ERR timeout is negative");
   if (*number > INT64_MAX - cluster::kMaxExpireAt) return Fail("ERR timeout is out of range");
@@ -160,7 +218,8 @@ ParseResult ParseXReadOption(Args option, bool has_group, XReadOp& op) {
 // Returns how many words the option at the front takes, or 0 if there is none.
 size_t WordsOfXReadOption(Args rest) {
   const auto is = [rest](std::string_view name) { return EqualsIgnoreCase(rest[0], name); };
-  const size_t words = is("count") || is("block") ? 2 : is("group") ? 3 : is("noack") ? 1 : 0;
+  const bool has_number = is("count") || is("block") || is("claim");
+  const size_t words = has_number ? 2 : is("group") ? 3 : is("noack") ? 1 : 0;
   return words <= rest.size() ? words : 0;
 }
 
@@ -269,9 +328,13 @@ void PinLastIds(std::string_view reply, size_t keys, std::vector<std::string>& a
   }
 }
 
+// A group needs no id. So the time of CLAIM travels as an id with the sequence number 1, which
+// release 0.3 ignores.
 std::string AwaitedEntries::Encode() const {
+  StreamId id = group ? StreamId{} : after;
+  if (claims_after_ms) id = {static_cast<uint64_t>(*claims_after_ms), 1};
   std::string bytes;
-  cluster::ByteWriter(bytes).U8(group ? 1 : 0).Varint(after.ms).Varint(after.sequence);
+  cluster::ByteWriter(bytes).U8(group ? 1 : 0).Varint(id.ms).Varint(id.sequence);
   return bytes.append(group.value_or(""));
 }
 
@@ -280,12 +343,14 @@ AwaitedEntries AwaitedEntries::Decode(std::string_view bytes) {
   const bool has_group = in.Flag();
   AwaitedEntries awaited{.after = {in.Varint(), in.Varint()}};
   if (has_group) awaited.group = in.Rest();
+  if (has_group && awaited.after.sequence == 1)
+    awaited.claims_after_ms = static_cast<int64_t>(std::min<uint64_t>(awaited.after.ms, INT64_MAX));
   return awaited;
 }
 
 // "+" waits only in an empty stream, for any entry.
 AwaitedEntries AwaitedBy(const XReadOp& op, size_t key) {
-  return {op.group, ParseStreamId(op.ids[key]).value_or(StreamId{})};
+  return {op.group, ParseStreamId(op.ids[key]).value_or(StreamId{}), op.claims_after_ms};
 }
 
 }  // namespace cartwheel::server

@@ -22,6 +22,7 @@ struct XReadOp {
   bool blocks = false;
   int64_t timeout_ms = 0;  // 0: for ever
   Args ids{};              // one for each key; Redis reads them with the streams at hand
+  std::optional<int64_t> claims_after_ms{};  // CLAIM: pending entries this idle come first
 };
 
 // Replies the last id of each of its keys, in one string for PinLastIds. Clients never send it.
@@ -52,8 +53,9 @@ void PinLastIds(std::string_view reply, size_t keys, std::vector<std::string>& a
 
 // What a blocked client waits for in one stream.
 struct AwaitedEntries {
-  std::optional<std::string_view> group{};  // entries that this group has not read; or else ...
-  StreamId after{};                         // ... entries behind this id
+  std::optional<std::string_view> group{};   // entries that this group has not read; or else ...
+  StreamId after{};                          // ... entries behind this id
+  std::optional<int64_t> claims_after_ms{};  // with a group: also a pending entry this idle
 
   std::string Encode() const;
   static AwaitedEntries Decode(std::string_view bytes);

@@ -120,11 +120,13 @@ PendingEntry PendingIn(const cluster::Item& item) {
           .deliveries = TakeCount(in)};
 }
 
-void ReplyEntry(const StreamEntry& entry, resp::ReplyWriter& reply) {
-  reply.Array(2);
+void ReplyEntry(const StreamEntry& entry, resp::ReplyWriter& reply,
+                std::initializer_list<int64_t> more) {
+  reply.Array(2 + more.size());
   ReplyStreamId(entry.id, reply);
   reply.Array(entry.CountTexts());
   entry.ForEachText([&reply](std::string_view text) { reply.Bulk(text); });
+  for (const int64_t number : more) reply.Integer(number);
 }
 
 }  // namespace cartwheel::server

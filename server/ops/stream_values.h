@@ -9,7 +9,9 @@
 // Numbers are varints. Bytes that are cut short read as 0, so any value means something.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -65,6 +67,8 @@ struct PendingEntry {
   std::string_view consumer{};
   int64_t delivered_ms = 0;
   int64_t deliveries = 0;
+
+  int64_t IdleMs(int64_t now_ms) const { return std::max<int64_t>(now_ms - delivered_ms, 0); }
 };
 
 // An item that owns its bytes.
@@ -85,7 +89,8 @@ StreamGroup GroupIn(const cluster::Item& item);
 StreamConsumer ConsumerIn(const cluster::Item& item);
 PendingEntry PendingIn(const cluster::Item& item);
 
-// Writes the id, and the array of fields and values.
-void ReplyEntry(const StreamEntry& entry, resp::ReplyWriter& reply);
+// Writes the id, the array of fields and values, and the numbers in `more`.
+void ReplyEntry(const StreamEntry& entry, resp::ReplyWriter& reply,
+                std::initializer_list<int64_t> more = {});
 
 }  // namespace cartwheel::server

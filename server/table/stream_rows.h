@@ -251,10 +251,10 @@ inline constexpr Command kStreamRows[] = {
      .ordering = Ordering::kLinearizable,
      .group = "stream",
      .since = "5.0.0",
-     .complexity = "O(M), M being the number of entries returned; with an id instead of >, O(P) "
-                   "for the P pending entries of the group",
-     .syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key "
-               "...] id [id ...]",
+     .complexity = "O(M), M being the number of entries returned; with CLAIM or an id instead of "
+                   ">, O(P) for the P pending entries of the group",
+     .syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] "
+               "[NOACK] STREAMS key [key ...] id [id ...]",
      .summary = "Delivers entries to a consumer of a group, and may wait for some."},
     {.name = "xrevrange",
      .arity = -4,

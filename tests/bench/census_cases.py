@@ -283,6 +283,7 @@ SHAPES = [
         XCLAIM k g other 0 {i}-1
         XAUTOCLAIM k g old 0 {i} COUNT 10
         XACK k g {i}-1; XCLAIM k g old 0 {i}-1 FORCE JUSTID
+        XREADGROUP GROUP g old COUNT 1 CLAIM 0 STREAMS k > | XAUTOCLAIM k g old 0 0 COUNT 1
         XSETID j {n}
         XADD j MAXLEN {size} {n} job x; XREADGROUP GROUP g c COUNT 1 STREAMS j >; XACK j g {n}
         XTRIM j MAXLEN ~ {size}; XADD j {n} job x

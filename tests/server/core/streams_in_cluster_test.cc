@@ -107,6 +107,33 @@ TEST_P(Streams, AConsumerThatWaitsHearsThatItsGroupIsGone) {
   EXPECT_EQ(Received(1, "a"), "-NOGROUP");
 }
 
+TEST_P(Streams, ClaimTakesTheLongestIdleEntriesBeforeNewOnes) {
+  Fill(4);
+  Say(0, "XGROUP CREATE s g 0");
+  Say(1, "XREADGROUP GROUP g a COUNT 3 STREAMS s >");
+  Say(2, "XCLAIM s g a 0 2 IDLE 50000");
+  Say(3, "XCLAIM s g a 0 3 IDLE 90000");
+  EXPECT_THAT(Say(4, "XREADGROUP GROUP g b COUNT 1 CLAIM 10000 STREAMS s >"), HasSubstr("3-0"));
+  EXPECT_THAT(Say(0, "XREADGROUP GROUP g b NOACK CLAIM 10000 STREAMS s >"),
+              testing::ContainsRegex("2-0.* 5.... 2.*4-0.* 0 0"));
+  EXPECT_EQ(Say(1, "XPENDING s g"), R"([3 "1-0" "3-0" [["a" "1"] ["b" "2"]]])");
+}
+
+TEST_P(Streams, AnEntryThatBecomesIdleWakesOneClaimerAtATime) {
+  Fill(2);
+  Say(0, "XGROUP CREATE s g 0");
+  Say(0, "XREADGROUP GROUP g a STREAMS s >");
+  Say(0, "XDEL s 1");
+  Begin(1, "b", "XREADGROUP GROUP g b BLOCK 0 CLAIM 500 STREAMS s >");
+  Begin(2, "c", "XREADGROUP GROUP g c BLOCK 0 CLAIM 500 STREAMS s >");
+  EXPECT_EQ(Received(1, "b"), "");
+  cluster_.Advance(500'000);
+  EXPECT_THAT(Received(1, "b"), HasSubstr("2-0"));
+  EXPECT_EQ(Received(2, "c"), "");
+  cluster_.Advance(500'000);
+  EXPECT_THAT(Received(2, "c"), HasSubstr("2-0"));
+}
+
 TEST_P(Streams, AReaderGivesUpAtItsTime) {
   Begin(1, "a", "XREAD BLOCK 100 STREAMS s $");
   EXPECT_EQ(Received(1, "a"), "");
