@@ -157,6 +157,8 @@ std::string_view ConsumerOfPending(std::string_view value) {
     case kGroup: return PlaceBits().Add(0b000, 3).AddHash(read.text).place();
     case kConsumer:
       return PlaceBits().Add(0b001, 3).AddGroup(read.group).AddHash(read.text).place();
+    case kProducer:  // behind all consumers: the code of a group begins with at most 32 ones
+      return PlaceBits().Add(0b001, 3).Add(UINT64_MAX, 33).AddHash(read.text).place();
     case kPending: return PlaceBits().Add(0b01, 2).AddGroup(read.group).AddId(read.id).place();
     case kEntry: return PlaceBits().Add(1, 1).AddId(read.id).place();
     case kHead: break;

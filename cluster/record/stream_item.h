@@ -1,6 +1,6 @@
-// The names and places of a stream's items. A stream is one collection that holds five kinds:
+// The names and places of a stream's items. A stream is one collection that holds six kinds:
 //
-//   groups | consumers | pending entries | entries | head
+//   groups | consumers | producers | pending entries | entries | head
 //
 // Items are sorted in this order, so a range of ids is a range of ranks. An item's name alone
 // determines its order, and no item refers to another one by its place. So replicas merge a stream
@@ -12,6 +12,7 @@
 //   kind       name                    place, after the bits of the kind
 //   group      group's name            hash of that name
 //   consumer   group number, name      group number, hash of the name
+//   producer   any text                hash of the text
 //   pending    group number, id        group number, id
 //   entry      id                      id
 //   head       (nothing)               kOrderOfStreamHead
@@ -40,7 +41,7 @@ struct StreamId {
 inline constexpr StreamId kLastStreamId{UINT64_MAX, UINT64_MAX};
 
 // The kind of a stream's item. These numbers are stored in names, so they must not change.
-enum class StreamPart : uint8_t { kGroup = 1, kConsumer, kPending, kEntry, kHead };
+enum class StreamPart : uint8_t { kGroup = 1, kConsumer, kPending, kEntry, kHead, kProducer };
 
 // Stands for a group in the names of its consumers and pending entries.
 using GroupNumber = uint64_t;
@@ -59,7 +60,7 @@ struct StreamName {
   StreamPart part{};
   GroupNumber group = 0;
   StreamId id{};
-  std::string_view text{};  // the name of a group or consumer
+  std::string_view text{};  // the name of a group, consumer or producer
 };
 StreamName ReadStreamName(std::string_view name);
 inline StreamPart PartOfStreamItem(std::string_view name) {

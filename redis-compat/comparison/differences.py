@@ -349,7 +349,7 @@ NOT_SENT = {
     "CLIENT SETINFO": "of Redis 7.2, unknown to the reference",
     "CLIENT NO-TOUCH": "of Redis 7.2, unknown to the reference",
     **dict.fromkeys(("DELEX", "DELIFEQ", "DIGEST", "MSETEX", "HGETDEL", "HGETEX", "HSETEX", "XACKDEL", "XDELEX",
-                     "INCREX"),
+                     "INCREX", "XCFGSET", "XIDMPRECORD"),
                     "of Redis 8 or Valkey 9, unknown to the reference"),
     "an id of a stream with a NUL in it": "to Redis the id ends there",
     "WAIT or a script from a monitor": "here the monitor's lines follow the reply; the runner sends PING instead",

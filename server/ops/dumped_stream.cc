@@ -12,6 +12,7 @@
 #include "server/ops/payload_budget.h"
 #include "server/ops/redis_dump.h"
 #include "server/ops/stream.h"
+#include "server/ops/stream_producers.h"
 #include "server/ops/stream_progress.h"
 #include "server/text/text.h"
 
@@ -171,7 +172,7 @@ class DumpedStreamReader {
   void ReadHead(bool is_part);
   void ReadGroup(cluster::GroupNumber number);
   void ReadConsumer(cluster::GroupNumber group, std::map<StreamId, PendingEntry>& unowned);
-  void SkipProducers();
+  void ReadProducers();
   void Add(const StreamItem& item);
   void Count(uint64_t items, uint64_t bytes) {
     budget_.Count(items, bytes);
@@ -205,7 +206,7 @@ class DumpedStreamReader {
   StreamId first_entry_;
   StreamId last_entry_;
   StreamHead head_;
-  std::set<std::string> names_;  // of groups and consumers
+  std::set<std::string> names_;  // of groups, consumers and producers
 };
 
 std::expected<cluster::ElementsChange, std::string_view> DumpedStreamReader::Read(bool is_part) {
@@ -214,7 +215,7 @@ std::expected<cluster::ElementsChange, std::string_view> DumpedStreamReader::Rea
     ReadHead(is_part);
     const uint64_t groups = in_.Length();
     for (uint64_t number = 0; number < groups && in_.ok(); ++number) ReadGroup(number);
-    if (object_ >= RdbObject::kStream4) SkipProducers();
+    if (object_ >= RdbObject::kStream4) ReadProducers();
   }
   if (!budget_.FitsIn(payload_bytes_)) return std::unexpected(kDumpTooManyItems);
   if (!in_.ok() || !in_.empty()) return std::unexpected(kDumpBadFormat);
@@ -322,16 +323,30 @@ void DumpedStreamReader::ReadConsumer(cluster::GroupNumber group,
 }
 
 // What Redis 8.6 remembers of idempotent producers.
-void DumpedStreamReader::SkipProducers() {
-  Id();  // its two settings
+void DumpedStreamReader::ReadProducers() {
+  ProducerSettings settings{.seconds = in_.Length(), .messages = in_.Length()};
+  in_.Require(settings.seconds <= ProducerSettings::kMostSeconds &&
+              settings.messages <= ProducerSettings::kMostMessages);
+  const auto add = [this](MessageName name, MessageReceipt receipt) {
+    const StreamItem item = ItemOf(name, receipt);
+    CountRepeated(name.producer);
+    in_.Require(names_.insert(item.name).second);
+    Add(item);
+  };
   for (uint64_t producers = in_.Length(); producers > 0 && in_.ok(); --producers) {
-    String(max_string_bytes_);
+    const std::string producer = String(max_string_bytes_);
+    MessageReceipt last;
     for (uint64_t left = in_.Length(); left > 0 && in_.ok(); --left) {
-      String(max_string_bytes_);
-      Id();
+      const std::string message = String(max_string_bytes_);
+      const StreamId id = Id();
+      last = {last.number + 1, std::max(last.id, id)};
+      add({producer, message}, {last.number, id});
     }
+    add({producer}, last);
   }
-  Id();  // its two counts
+  settings.added = in_.Length();
+  settings.duplicates = in_.Length();
+  if (settings != ProducerSettings{}) Add(ItemOf(settings));
 }
 
 void DumpedStreamReader::Add(const StreamItem& item) {

@@ -29,7 +29,7 @@ constexpr bool IsStream(RdbObject object) {
 }
 
 // Appends the form of Redis 7.0, which every later version reads. It lacks the time at which a
-// consumer was last active.
+// consumer was last active, and the idempotent producers.
 void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out);
 
 // The parts of that form, for a stream that is not in memory as a whole.

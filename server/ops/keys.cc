@@ -13,6 +13,7 @@
 #include "server/ops/encodings.h"
 #include "server/ops/expiry.h"
 #include "server/ops/redis_dump.h"
+#include "server/ops/stream_producers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
 
@@ -247,6 +248,9 @@ void Apply(const RestoreOp& op, const OpInput& in, OpOutput& out) {
   if (!op.ttl_ms) return out.reply.Error(op.ttl_ms.error());
   auto restored = DecodeRedisDump(op.payload, in.max_string_bytes);
   if (!restored) return out.reply.Error(restored.error());
+  if (auto* const items = std::get_if<cluster::ElementsChange>(&*restored);
+      items != nullptr && in.has_release_03)
+    DropProducers(*items);
   const bool expires = *op.ttl_ms != 0;
   const auto expire_at = AbsoluteMs(op.absolute ? 0 : in.now_ms, *op.ttl_ms, /*seconds=*/false);
   if (expires && !expire_at) return out.reply.Error(InvalidExpireTime("restore"));

@@ -67,6 +67,7 @@ struct OpInput {
   const InPages* pages = nullptr;  // if it is a root that shows them
   const cluster::Identities* identities = nullptr;
   EstimateCache* estimates = nullptr;  // optional: it saves work, and changes no reply
+  bool has_release_03 = false;         // a member may be unable to read the formats of 0.4
 };
 
 struct OpOutput {

@@ -29,6 +29,7 @@
 #include "server/ops/sorted_sets.h"
 #include "server/ops/stream_groups.h"
 #include "server/ops/stream_info.h"
+#include "server/ops/stream_producers.h"
 #include "server/ops/stream_reads.h"
 #include "server/ops/streams.h"
 #include "server/ops/strings.h"
@@ -48,8 +49,8 @@ using Operation = std::variant<
     ZRemRangeOp, ZCountOp, ZCombineOp, ZCombineStoreOp, ZInterCardOp, ZPopOp, ZMPopOp, BZPopOp,
     GeoAddOp, GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp,
     PfDebugOp, HExpireOp, HTtlOp, HGetExOp, HSetExOp, DeleteExpiredFieldsOp, XAddOp, XTrimOp,
-    XLenOp, XRangeOp, XDelOp, XSetIdOp, ExtendStreamOp, XReadOp, LastIdsOp, XGroupOp, XAckOp,
-    XPendingOp, XClaimOp, XAutoClaimOp, XInfoOp>;
+    XLenOp, XRangeOp, XDelOp, XSetIdOp, XCfgSetOp, XIdmpRecordOp, ExtendStreamOp, XReadOp,
+    LastIdsOp, XGroupOp, XAckOp, XPendingOp, XClaimOp, XAutoClaimOp, XInfoOp>;
 
 // An operation on its keys. Borrows from the arguments it was parsed from.
 struct OperationRequest {

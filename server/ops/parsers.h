@@ -47,6 +47,10 @@ std::expected<ExpiryOption, std::string> ParseSetExpiry(Args options,
 // bounded_increment.cc
 ParseResult ParseIncrEx(Args args, const ParseContext& context, OperationRequest& request);
 
+// stream_producers.cc
+ParseResult ParseXCfgSet(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseXIdmpRecord(Args args, const ParseContext& context, OperationRequest& request);
+
 // keys_parse.cc
 ParseResult ParseDel(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseDeleteExpired(Args args, const ParseContext& context, OperationRequest& request);

@@ -6,6 +6,7 @@
 
 #include "server/ops/collection_value.h"
 #include "server/ops/parsers.h"
+#include "server/ops/stream_producers.h"
 #include "server/ops/stream_progress.h"
 #include "server/text/text.h"
 
@@ -30,7 +31,7 @@ class StreamReport {
   };
 
   std::map<std::string_view, Owed> OwedByConsumer(const StreamGroup& group, uint64_t most);
-  void WriteHead();
+  void WriteHead(size_t later_fields);
   void WriteProgress(const StreamGroup& group);
   void WriteFullGroup(const StreamGroup& group, uint64_t most);
   void WritePending(std::span<const PendingEntry> entries, bool with_consumer);
@@ -58,7 +59,10 @@ class StreamReport {
 };
 
 // There is no radix tree here. Its two fields say about what Redis would have.
-void StreamReport::WriteHead() {
+// Only a stream with idempotent producers has their fields: some clients refuse unknown ones.
+void StreamReport::WriteHead(size_t later_fields) {
+  StreamProducers producers(*in_.collections[0], in_.now_ms);
+  reply_.Map((producers.is_used() ? 13 : 7) + later_fields);
   const uint64_t length = stream_.length();
   const uint64_t node = EntriesInNode(stream_, in_.encodings);
   const uint64_t nodes = (length + node - 1) / node;
@@ -70,19 +74,25 @@ void StreamReport::WriteHead() {
   AddId("max-deleted-entry-id", head.max_deleted_id);
   AddNumber("entries-added", head.entries_added);
   AddId("recorded-first-entry-id", stream_.FirstEntry().value_or(StreamEntry()).id);
+  if (!producers.is_used()) return;
+  const StreamProducers::Counts counts = producers.Count();
+  AddNumber("idmp-duration", producers.settings().seconds);
+  AddNumber("idmp-maxsize", producers.settings().messages);
+  AddNumber("pids-tracked", counts.producers);
+  AddNumber("iids-tracked", counts.messages);
+  AddNumber("iids-added", producers.settings().added);
+  AddNumber("iids-duplicates", producers.settings().duplicates);
 }
 
 void StreamReport::WriteStream() {
-  reply_.Map(10);
-  WriteHead();
+  WriteHead(/*later_fields=*/3);
   AddNumber("groups", stream_.Groups().size());
   AddEntry("first-entry", stream_.FirstEntry());
   AddEntry("last-entry", stream_.LastEntry());
 }
 
 void StreamReport::WriteFullStream(uint64_t most) {
-  reply_.Map(9);
-  WriteHead();
+  WriteHead(/*later_fields=*/2);
   const std::vector<StreamEntry> entries = stream_.Entries({}, most);
   reply_.Bulk("entries");
   reply_.Array(entries.size());

@@ -7,6 +7,7 @@
 #include "server/ops/collection_value.h"
 #include "server/ops/redis_dump.h"
 #include "server/ops/stream.h"
+#include "server/ops/stream_producers.h"
 
 namespace cartwheel::server {
 namespace {
@@ -104,6 +105,40 @@ uint64_t TrimStream(const Trim& trim, Stream& stream, const EncodingLimits& limi
   return trimmed;
 }
 
+// Replies, and returns the id of the new entry, or nullopt if the reply is an error.
+std::optional<StreamId> AddEntryAndTrim(const XAddOp& op, const OpInput& in, OpOutput& out) {
+  Stream stream(*in.collections[0]);
+  const auto id = IdToAdd(op, stream.head().last_id, in);
+  if (!id) {
+    out.reply.Error(id.error());
+    return std::nullopt;
+  }
+  if (!stream.HasRoomAt(*id)) {
+    out.reply.Error("ERR the stream has too many entries with ids close to " + FormatStreamId(*id) +
+                    "; trim it, or add an entry whose id has far more milliseconds");
+    return std::nullopt;
+  }
+  stream.Add(*id, op.fields_and_values);
+  out.Tell({kStreamEvents, "xadd"});
+  if (TrimStream(op.trim, stream, in.encodings) > 0) out.Tell(kXTrimEvent);
+  ReplyStreamId(*id, out.reply);
+  return *id;
+}
+
+void AddEntryOnce(const XAddOp& op, const OpInput& in, OpOutput& out) {
+  if (in.has_release_03) return out.reply.Error(kProducersNeedUpgrade);
+  const std::string message = op.idempotence.size() == 1 ? MessageIdOf(op.fields_and_values)
+                                                         : std::string(op.idempotence[1]);
+  const MessageName name{op.idempotence[0], message};
+  StreamProducers producers(*in.collections[0], in.now_ms);
+  if (const auto known = producers.Find(name)) {
+    producers.CountDuplicate();
+    ReplyStreamId(*known, out.reply);
+  } else if (const auto id = AddEntryAndTrim(op, in, out)) {
+    producers.Remember(name, *id);
+  }
+}
+
 // The replies of XDELEX and XACKDEL.
 enum Deletion : int8_t { kNoSuchEntry = -1, kEntryDeleted = 1, kStillReferenced = 2 };
 
@@ -133,18 +168,8 @@ uint64_t EntriesInNode(Stream& stream, const EncodingLimits& limits) {
 void Apply(const XAddOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckType(in.values[0], cluster::Type::kStream, out)) return;
   if (!in.values[0] && !op.creates) return out.reply.Null();
-  Stream stream(*in.collections[0]);
-  const auto id = IdToAdd(op, stream.head().last_id, in);
-  if (!id) return out.reply.Error(id.error());
-  if (!stream.HasRoomAt(*id)) {
-    return out.reply.Error("ERR the stream has too many entries with ids close to " +
-                           FormatStreamId(*id) +
-                           "; trim it, or add an entry whose id has far more milliseconds");
-  }
-  stream.Add(*id, op.fields_and_values);
-  out.Tell({kStreamEvents, "xadd"});
-  if (TrimStream(op.trim, stream, in.encodings) > 0) out.Tell(kXTrimEvent);
-  ReplyStreamId(*id, out.reply);
+  if (!op.idempotence.empty()) return AddEntryOnce(op, in, out);
+  AddEntryAndTrim(op, in, out);
 }
 
 void Apply(const XTrimOp& op, const OpInput& in, OpOutput& out) {
@@ -219,8 +244,9 @@ void Apply(const XSetIdOp& op, const OpInput& in, OpOutput& out) {
 
 void Apply(const ExtendStreamOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckType(in.values[0], cluster::Type::kStream, out)) return;
-  const auto part = DecodePartOfStream(op.payload, in.max_string_bytes);
+  auto part = DecodePartOfStream(op.payload, in.max_string_bytes);
   if (!part) return out.reply.Error(part.error());
+  if (in.has_release_03) DropProducers(*part);
   cluster::Collection& items = *in.collections[0];
   for (const cluster::ElementsChange::Put& put : part->puts)
     items.Put(

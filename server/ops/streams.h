@@ -41,6 +41,7 @@ struct XAddOp {
   StreamId id{};
   Trim trim{};
   Args fields_and_values{};
+  Args idempotence{};  // the arguments of IDMP (producer, message) or IDMPAUTO (producer)
 };
 
 struct XTrimOp {

@@ -36,8 +36,23 @@ ParseResult TakeThreshold(Args& options, Trim& trim) {
   return {};
 }
 
-// Takes options off `options` up to the first word that is none. `creates` is nullptr for XTRIM.
-ParseResult TakeTrimOptions(Args& options, Trim& trim, bool* creates) {
+// Takes IDMP or IDMPAUTO, which has `count` arguments, off `options`.
+ParseResult TakeIdempotence(Args& options, size_t count, XAddOp& op) {
+  if (!op.idempotence.empty())
+    return Fail("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
+  if (options[1].empty()) {
+    return Fail(count == 1 ? "ERR syntax error, IDMPAUTO requires a non-empty producer ID"
+                           : "ERR syntax error, IDMP requires a non-empty producer ID");
+  }
+  if (options[count].empty())
+    return Fail("ERR syntax error, IDMP requires a non-empty idempotent ID");
+  op.idempotence = options.subspan(1, count);
+  options = options.subspan(1 + count);
+  return {};
+}
+
+// Takes options off `options` up to the first word that is none. `add` is nullptr for XTRIM.
+ParseResult TakeTrimOptions(Args& options, Trim& trim, XAddOp* add) {
   bool has_references = false;
   while (!options.empty() && options[0] != "*") {
     const auto is = [&options](std::string_view name) {
@@ -47,14 +62,21 @@ ParseResult TakeTrimOptions(Args& options, Trim& trim, bool* creates) {
       if (auto taken = TakeThreshold(options, trim); !taken) return taken;
       continue;
     }
+    if (const size_t count = is("idmp")       ? 2
+                             : is("idmpauto") ? 1
+                                              : 0;
+        add != nullptr && count > 0 && options.size() > count) {
+      if (auto taken = TakeIdempotence(options, count, *add); !taken) return taken;
+      continue;
+    }
     if (options.size() > 1 && is("limit")) {
       options = options.subspan(1);
       const auto limit = ParseInteger(options[0]);
       if (!limit) return Fail(kNotInteger);
       if (*limit < 0) return Fail("ERR The LIMIT argument must be >= 0.");
       trim.limit = *limit;
-    } else if (creates != nullptr && is("nomkstream")) {
-      *creates = false;
+    } else if (add != nullptr && is("nomkstream")) {
+      add->creates = false;
     } else if (const auto references = ReferencesNamed(options[0]); references && !has_references) {
       trim.references = *references;
       has_references = true;
@@ -129,8 +151,10 @@ ParseResult ParseDeletion(Args options, XDelOp op, OperationRequest& request) {
 ParseResult ParseXAdd(Args args, const ParseContext&, OperationRequest& request) {
   XAddOp op;
   Args rest = args.subspan(2);
-  if (auto taken = TakeTrimOptions(rest, op.trim, &op.creates); !taken) return taken;
+  if (auto taken = TakeTrimOptions(rest, op.trim, &op); !taken) return taken;
   if (!rest.empty() && !ParseIdToAdd(rest[0], op)) return Fail(kInvalidStreamId);
+  if (!op.idempotence.empty() && op.given != XAddOp::Given::kNothing)
+    return Fail("ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
   if (auto checked = CheckTrim(op.trim, /*is_needed=*/false); !checked) return checked;
   if (rest.size() < 3 || rest.size() % 2 == 0) return Fail(WrongNumberOfArguments("xadd"));
   if (op.given == XAddOp::Given::kId && op.id == StreamId{})

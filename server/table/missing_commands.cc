@@ -40,10 +40,6 @@ constexpr MissingCommand kMissing[] = {
     {"restore-asking", "server", "sent by Redis Cluster nodes to each other"},
     {"slaveof", "server", kReplication},
     // Of Redis 7.2 to 8.8, and of Valkey 9.1.
-    {"xcfgset", "stream", "give XADD an id of your own, which a repetition cannot add again",
-     kLater},
-    {"xidmprecord", "stream", "give XADD an id of your own, which a repetition cannot add again",
-     kLater},
     {"xnack", "stream", "XCLAIM with TIME 0 lets other consumers claim an entry at once", kLater},
     {"arcount", "array", kArrays, kLater},
     {"ardel", "array", kArrays, kLater},

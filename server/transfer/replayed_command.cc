@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "server/ops/stream_producers.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -145,6 +146,45 @@ void DropSpentOptions(std::vector<std::string>& args) {
   }
 }
 
+// A source passes IDMP on with the id that it has drawn, which no client may do. So the entry is
+// added, remembered and trimmed in three steps. A duplicate still has its "*", and adds nothing.
+// Returns nullopt if the XADD has neither IDMP nor IDMPAUTO.
+std::optional<ReplayedCommands> ReplayedIdempotentAdd(Args args) {
+  Args names;
+  Args threshold;
+  std::string_view references = "keepref";
+  Args rest = args.subspan(2);
+  const auto is = [&rest](std::string_view word) { return EqualsIgnoreCase(rest[0], word); };
+  while (rest.size() > 3 && rest[0] != "*" && !rest[0].contains('-')) {
+    size_t words = is("limit") ? 2 : 1;
+    if (is("idmp") || is("idmpauto")) {
+      words = is("idmp") ? 3 : 2;
+      names = rest.subspan(1, words - 1);
+    } else if (is("maxlen") || is("minid")) {
+      words = rest[1] == "=" || rest[1] == "~" ? 3 : 2;
+      threshold = rest.first(words);
+    } else if (is("keepref") || is("delref") || is("acked")) {
+      references = rest[0];
+    } else if (!is("limit") && !is("nomkstream")) {
+      break;
+    }
+    rest = rest.subspan(words);
+  }
+  if (names.empty()) return std::nullopt;
+  if (rest[0] == "*") return ReplayedCommands();
+  const std::string key(args[1]);
+  const std::string message =
+      names.size() == 2 ? std::string(names[1]) : MessageIdOf(rest.subspan(1));
+  ReplayedCommands steps(threshold.empty() ? 2 : 3);
+  steps[0].args = {"xadd", key};
+  steps[0].args.insert(steps[0].args.end(), rest.begin(), rest.end());
+  steps[1].args = {"xidmprecord", key, std::string(names[0]), message, std::string(rest[0])};
+  if (!threshold.empty())
+    steps[2].args = {"xtrim", key, std::string(threshold.front()), std::string(threshold.back()),
+                     std::string(references)};
+  return steps;
+}
+
 }  // namespace
 
 ReplayedCommands ToReplay(Args args, int64_t now_ms) {
@@ -158,6 +198,9 @@ ReplayedCommands ToReplay(Args args, int64_t now_ms) {
   if (args.size() >= 4 && (name == "restore" || name == "restore-asking"))
     return {ReplayedRestore(args, now_ms)};
   if (args.size() >= 7 && name == "xnack") return {ReplayedNack(args)};
+  if (args.size() >= 7 && name == "xadd") {
+    if (auto steps = ReplayedIdempotentAdd(args)) return *std::move(steps);
+  }
   ReplayedCommands same(1);
   same[0].args.assign(args.begin(), args.end());
   same[0].args[0] = name == "hsetnx" ? "hset" : name;

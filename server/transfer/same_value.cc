@@ -28,6 +28,7 @@ bool AreSameStrings(std::string_view one, std::string_view other) {
 std::string ComparedInStream(const cluster::Item& item) {
   switch (cluster::PartOfStreamItem(item.name)) {
     case cluster::StreamPart::kGroup: return cluster::NameOfEntry(GroupIn(item).last_id);
+    case cluster::StreamPart::kProducer:
     case cluster::StreamPart::kConsumer: return "";
     case cluster::StreamPart::kPending: return std::string(PendingIn(item).consumer);
     case cluster::StreamPart::kEntry: return std::string(EntryIn(item).fields);
@@ -48,6 +49,9 @@ std::vector<ComparedItem> ComparedItemsOf(const cluster::ElementsChange& collect
   std::vector<ComparedItem> items;
   for (const auto& put : collection.puts) {
     if (type == kStream && IsConsumerWithoutName(put.name)) continue;
+    // A dump of this server has no producers.
+    if (type == kStream && cluster::PartOfStreamItem(put.name) == cluster::StreamPart::kProducer)
+      continue;
     items.emplace_back(type == kList ? "" : put.name,
                        type == kStream ? ComparedInStream({.name = put.name, .value = put.value})
                                        : std::string(put.value),

@@ -290,7 +290,10 @@ SHAPES = [
         XDEL k {i}-1; XADD k {n} job x; XDEL k {n}
         XDELEX j IDS 1 {i}-1; XADD j {n} job x; XDELEX j IDS 1 {n} | XDEL j {i}-1; XADD j {n} job x; XDEL j {n}
         XACKDEL k g IDS 1 {i}-1 | XACK k g {i}-1; XDEL k {i}-1
-        XADD d 20261229120000-{n} job x"""),
+        XADD d 20261229120000-{n} job x
+        XADD d IDMP p {n} MAXLEN {size} * job x | XADD d MAXLEN {size} * job x
+        XCFGSET j IDMP-DURATION 1; XCFGSET j IDMP-DURATION 2 | XGROUP SETID j g 0; XGROUP SETID j g $
+        XIDMPRECORD k p {n} {i}-1 | XCLAIM k g other 0 {i}-1 JUSTID"""),
 ]
 
 # The commands on data that have no case, by their reason.

@@ -134,6 +134,22 @@ TEST_P(Streams, AnEntryThatBecomesIdleWakesOneClaimerAtATime) {
   EXPECT_THAT(Received(2, "c"), HasSubstr("2-0"));
 }
 
+TEST_P(Streams, EachNodeKnowsTheLastMessagesOfAProducer) {
+  const auto add = [this](size_t node, size_t message) {
+    return Say(node, fmt::format("XADD s IDMP p {:0>200} * f v", message));
+  };
+  Say(0, "XGROUP CREATE s g 0 MKSTREAM");
+  std::vector<std::string> ids(300);
+  for (size_t i = 0; i < ids.size(); ++i) ids[i] = add(i, i);
+  Say(0, "XREADGROUP GROUP g c COUNT 5 STREAMS s >");
+  for (size_t i = 200; i < ids.size(); ++i) ASSERT_EQ(add(i + 1, i), ids[i]);
+  EXPECT_NE(add(0, 199), ids[199]);
+  EXPECT_EQ(Say(1, "XCFGSET s IDMP-MAXSIZE 5"), "OK");
+  EXPECT_NE(add(2, 299), ids[299]);
+  EXPECT_EQ(Say(3, "XLEN s"), "302");
+  EXPECT_THAT(Say(4, "XINFO GROUPS s"), HasSubstr(R"("consumers" 1 "pending" 5)"));
+}
+
 TEST_P(Streams, AReaderGivesUpAtItsTime) {
   Begin(1, "a", "XREAD BLOCK 100 STREAMS s $");
   EXPECT_EQ(Received(1, "a"), "");

@@ -26,6 +26,13 @@ TEST(ReplayedCommand, ConditionsAreDropped) {
   EXPECT_EQ(Replayed("PEXPIREAT k 5 GT"), "pexpireat k 5;");
 }
 
+TEST(ReplayedCommand, AnIdempotentEntryKeepsItsIdAndADuplicateIsDropped) {
+  EXPECT_EQ(Replayed("XADD s IDMP p-1 limit MAXLEN = 0 LIMIT 9 5-1 a 1"),
+            "xadd s 5-1 a 1;xidmprecord s p-1 limit 5-1;xtrim s MAXLEN 0 keepref;");
+  EXPECT_EQ(Replayed("XADD s IDMPAUTO p * a 1"), "");
+  EXPECT_EQ(Replayed("XADD s 5 idmp a b c"), "xadd s 5 idmp a b c;");
+}
+
 TEST(ReplayedCommand, ExpiriesBecomeUnixMilliseconds) {
   EXPECT_EQ(Replayed("SETEX k 2 v"), "set k v pxat 3000;");
   EXPECT_EQ(Replayed("EXPIREAT k 2"), "pexpireat k 2000;");
