@@ -65,10 +65,9 @@ RuleResult Selector::Apply(std::string_view rule) {
     return AddChannels(rule.substr(1));
   } else if (rule.starts_with('+') || rule.starts_with('-')) {
     return ChangeCommands(lower);
-  } else if (lower == "resetdbs" || lower.starts_with("db=")) {
-    return std::unexpected(
-        "A user cannot be limited to some databases. Limit it to a prefix of keys");
-  } else if (lower != "alldbs") {  // which Valkey 9.1 writes, and every user has
+  } else if (DatabaseRights::IsRule(lower)) {
+    return databases_.Apply(lower);
+  } else {
     return std::unexpected(kRuleSyntaxError);
   }
   return {};
@@ -150,7 +149,10 @@ void Selector::Set(const Command& command, bool allows) {
 
 // ---- checks
 
-std::optional<Denial> Selector::Check(const Command& command, Args args) const {
+std::optional<Denial> Selector::Check(const Command& command, Args args,
+                                      cluster::Database selected) const {
+  if (const auto argument = databases_.FindForbidden(command, args, selected))
+    return Denial{Denial::Reason::kDatabase, *argument};
   if (!AllowsCommand(command, args)) return Denial{};
   const Counterpart* const counterpart = CounterpartOf(command);
   if (counterpart != nullptr && !HasRule('+', command.name) && !AllowsNamed(counterpart->name))
@@ -221,6 +223,7 @@ std::string Selector::Describe() const {
   if (!text.empty()) text += ' ';
   if (!all_channels_) text += "resetchannels ";
   if (all_channels_ || !channels_.empty()) text += DescribeChannels() + ' ';
+  if (!databases_.has_all()) text += databases_.Describe() + ' ';
   return text + DescribeCommands();
 }
 

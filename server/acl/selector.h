@@ -1,5 +1,5 @@
-// One set of rights: commands, keys and channels. A user may run a command if one of its selectors
-// allows all of it. Categories and the places of keys come from the command table.
+// One set of rights: commands, keys, channels and databases. A user may run a command if one of its
+// selectors allows all of it. Categories and the places of keys come from the command table.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +11,16 @@
 #include <string_view>
 #include <vector>
 
+#include "server/acl/database_rights.h"
 #include "server/table/command.h"
 
 namespace cartwheel::server {
 
 struct Denial {
-  enum class Reason : uint8_t { kCommand, kKey, kAuth, kChannel };
+  enum class Reason : uint8_t { kDatabase, kCommand, kKey, kAuth, kChannel };
 
   Reason reason = Reason::kCommand;
-  size_t argument = 0;  // the key or channel
+  size_t argument = 0;  // the key, channel or database
 
   auto operator<=>(const Denial&) const = default;
 };
@@ -38,12 +39,14 @@ class Selector {
   RuleResult Apply(std::string_view rule);
 
   // Returns nullopt if the command is allowed.
-  std::optional<Denial> Check(const Command& command, Args args) const;
+  std::optional<Denial> Check(const Command& command, Args args, cluster::Database selected) const;
   bool AllowsChannel(std::string_view channel, bool is_pattern) const;
   bool ReadsAllKeys() const { return AllowsAllKeys(kReads); }
   bool AllowsAll() const {
-    return all_keys_ && all_channels_ && from_all_ && command_rules_.empty();
+    return all_keys_ && all_channels_ && from_all_ && command_rules_.empty() &&
+           databases_.has_all();
   }
+  const DatabaseRights& databases() const { return databases_; }
 
   // As rules that give the same again.
   std::string Describe() const;
@@ -77,6 +80,7 @@ class Selector {
   std::vector<KeyPattern> keys_;
   bool all_channels_;
   std::vector<std::string> channels_;
+  DatabaseRights databases_;
 };
 
 }  // namespace cartwheel::server

@@ -125,20 +125,27 @@ bool User::Accepts(std::string_view password) const {
   return is_known && is_on_;
 }
 
+bool User::LimitsDatabases() const {
+  return std::ranges::any_of(selectors_,
+                             [](const Selector& each) { return !each.databases().has_all(); });
+}
+
 // The selector that came furthest names the reason.
-std::optional<Denial> User::Check(const Command& command, Args args) const {
-  Denial furthest;
+std::optional<Denial> User::Check(const Command& command, Args args,
+                                  cluster::Database selected) const {
+  Denial furthest{Denial::Reason::kDatabase};
   for (const Selector& selector : selectors_) {
-    const auto denial = selector.Check(command, args);
+    const auto denial = selector.Check(command, args, selected);
     if (!denial) return std::nullopt;
     furthest = std::max(furthest, *denial);
   }
   return furthest;
 }
 
-std::string_view User::DeniedOptionOf(const Command& command, Args args) const {
+std::string_view User::DeniedOptionOf(const Command& command, Args args,
+                                      cluster::Database selected) const {
   const auto reads_all = [&](const Selector& each) {
-    return each.ReadsAllKeys() && !each.Check(command, args);
+    return each.ReadsAllKeys() && !each.Check(command, args, selected);
   };
   if (!command.keys.by_patterns || std::ranges::any_of(selectors_, reads_all)) return "";
   for (size_t i = 2; i + 1 < args.size(); ++i) {

@@ -33,10 +33,12 @@ class User {
   bool IsOpen() const { return is_on_ && no_password_; }
 
   bool MayDoAll() const { return selectors_.front().AllowsAll(); }
+  bool LimitsDatabases() const;
   // Returns nullopt if the command is allowed.
-  std::optional<Denial> Check(const Command& command, Args args) const;
+  std::optional<Denial> Check(const Command& command, Args args, cluster::Database selected) const;
   // SORT can read keys that it does not name. Returns "BY" or "GET" if the user may not, else "".
-  std::string_view DeniedOptionOf(const Command& command, Args args) const;
+  std::string_view DeniedOptionOf(const Command& command, Args args,
+                                  cluster::Database selected) const;
 
   const std::string& name() const { return name_; }
   std::vector<std::string_view> Flags() const;

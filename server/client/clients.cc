@@ -92,6 +92,7 @@ void Clients::ResetTransaction(Session& session) {
   watches_.UnwatchAll(session);
   Transaction& transaction = session.transaction;
   transaction.is_open = transaction.has_failed = false;
+  transaction.selects.reset();
   transaction.queue.clear();
   transaction.queued_bytes = 0;
 }

@@ -38,6 +38,7 @@ struct WatchedKey {
 struct Transaction {
   bool is_open = false;     // between MULTI and EXEC
   bool has_failed = false;  // a command could not be queued, so EXEC answers EXECABORT
+  std::optional<cluster::Database> selects;  // by the last queued SELECT
   std::vector<QueuedCommand> queue;
   size_t queued_bytes = 0;  // the total size of the queued arguments
   std::vector<WatchedKey> watched;

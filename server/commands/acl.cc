@@ -26,13 +26,15 @@ constexpr std::string_view kNoAclFile =
     "configuration file set) in order to store users in the Redis configuration.";
 
 std::string_view NameOfReason(Denial::Reason reason) {
-  return std::array{"command", "key", "auth", "channel"}[static_cast<size_t>(reason)];
+  return std::array{"database", "command", "key", "auth", "channel"}[static_cast<size_t>(reason)];
 }
 
-void WriteSelector(resp::ReplyWriter& reply, const Selector& selector) {
+void WriteSelector(resp::ReplyWriter& reply, const Selector& selector, bool with_databases) {
   AddText(reply, "commands", selector.DescribeCommands());
   AddText(reply, "keys", selector.DescribeKeys());
   AddText(reply, "channels", selector.DescribeChannels());
+  const DatabaseRights& databases = selector.databases();
+  if (with_databases) AddText(reply, "databases", databases.has_none() ? "" : databases.Describe());
 }
 
 }  // namespace
@@ -45,6 +47,7 @@ void AclSetUser(CommandContext& context, const Config& config, AccessControl& ac
   User user = access.users().contains(name) ? access.UserNamed(name) : User(name, all_channels);
   const auto applied = user.Apply(context.args.subspan(3), all_channels);
   if (!applied) return context.reply.Error("ERR " + applied.error());
+  if (const auto error = access.WhyNotSet(user); !error.empty()) return context.reply.Error(error);
   access.Set(user, context.now);
   context.reply.Ok();
 }
@@ -63,19 +66,20 @@ void AclGetUser(CommandContext& context, AccessControl& access) {
   resp::ReplyWriter& reply = context.reply;
   if (!access.users().contains(context.args[2])) return reply.Null();
   const User& user = access.UserNamed(context.args[2]);
-  reply.Map(6);
+  const bool with_databases = user.LimitsDatabases();  // other users look as in Redis
+  reply.Map(with_databases ? 7 : 6);
   reply.Bulk("flags");
   reply.Set(user.Flags().size());
   for (const std::string_view flag : user.Flags()) reply.Bulk(flag);
   reply.Bulk("passwords");
   reply.Array(user.hashes().size());
   for (const std::string& hash : user.hashes()) reply.Bulk(hash);
-  WriteSelector(reply, user.selectors().front());
+  WriteSelector(reply, user.selectors().front(), with_databases);
   reply.Bulk("selectors");
   reply.Array(user.selectors().size() - 1);
   for (const Selector& selector : user.selectors().subspan(1)) {
-    reply.Map(3);
-    WriteSelector(reply, selector);
+    reply.Map(with_databases ? 4 : 3);
+    WriteSelector(reply, selector, with_databases);
   }
 }
 
@@ -136,8 +140,11 @@ void AclDryRun(CommandContext& context, AccessControl& access) {
   if (!ArityMatches(*command, args.size()))
     return context.reply.Error("ERR wrong number of arguments for '" + std::string(command->name) +
                                "' command");
-  const auto denial = access.UserNamed(name).Check(*command, args);
+  const auto denial = access.UserNamed(name).Check(*command, args, context.session.database);
   if (!denial) return context.reply.Ok();
+  if (denial->reason == Denial::Reason::kDatabase && denial->argument == 0)
+    return context.reply.Bulk("This user has no permissions to access a database that '" +
+                              std::string(command->name) + "' uses");
   const std::string what = denial->argument == 0
                                ? "run the '" + std::string(command->name)
                                : "access the '" + std::string(args[denial->argument]);
@@ -181,6 +188,10 @@ void AclLoad(CommandContext& context, const Config& config, AccessControl& acces
     return context.reply.Error("ERR " + users.error() +
                                ". WARNING: ACL errors detected, no change to the previously active "
                                "ACL rules was performed");
+  for (const auto& [name, user] : *users) {
+    if (const auto error = access.WhyNotSet(user); !error.empty())
+      return context.reply.Error(error);
+  }
   access.Load(*std::move(users), context.now);
   context.reply.Ok();
 }

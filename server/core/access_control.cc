@@ -22,6 +22,7 @@ std::string TextOfDenial(Denial::Reason reason, const Command& command,
                          AccessControl::Place place) {
   const auto choose = [reason](const std::string& of_command, const char* of_key,
                                const char* of_channel) {
+    if (reason == Denial::Reason::kDatabase) return std::string("access the database");
     return reason == Denial::Reason::kCommand ? of_command
            : reason == Denial::Reason::kKey   ? of_key
                                               : of_channel;
@@ -59,10 +60,11 @@ bool HasLostRight(const Session& session) {
       has_lost(session.subscriptions.shard_channels, false) ||
       has_lost(session.subscriptions.patterns, true))
     return true;
-  if (session.monitoring && user.Check(*FindCommand("monitor"), {})) return true;
+  if (session.monitoring && user.Check(*FindCommand("monitor"), {}, session.database)) return true;
   const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
   return session.Is<Blocked, AwaitsCalls>() && !args.empty() &&
-         session.last_command == FindCommand(args[0]) && user.Check(*session.last_command, args);
+         session.last_command == FindCommand(args[0]) &&
+         user.Check(*session.last_command, args, session.database);
 }
 
 }  // namespace
@@ -134,7 +136,8 @@ bool AccessControl::LogIn(Session& session, std::string_view name, std::string_v
 
 std::string AccessControl::WhyDenied(const Session& session, const Command& command, Args args,
                                      Place place, Now now) {
-  const auto denial = session.user->Check(command, args);
+  const auto denial =
+      session.user->Check(command, args, session.transaction.selects.value_or(session.database));
   if (!denial) return "";
   Log(session, denial->reason, denial->argument == 0 ? command.name : args[denial->argument],
       session.user->name(), now);
@@ -192,6 +195,12 @@ void AccessControl::Adopt(const std::string& name, std::optional<User> user) {
   if (!user) users_.erase(name);
 }
 
+std::string_view AccessControl::WhyNotSet(const User& user) const {
+  if (!register_ || !user.LimitsDatabases() || !member_.node().peers().status().has_release_03())
+    return "";
+  return "ERR a limit to some databases needs release 0.4 on all members of the cluster";
+}
+
 void AccessControl::Set(const User& user, Now now) {
   if (register_) Announce(register_->Set(user, now.unix_ms()));
   Adopt(user.name(), user);
@@ -231,17 +240,22 @@ void AccessControl::NoteFiles(Users in_files) {
 
 // ---- other members
 
+void AccessControl::Tell(cluster::NodeId peer, std::string_view records) {
+  cluster::Peers& peers = member_.node().peers();
+  const std::string told =
+      peers.status().IsOfRelease03(peer) ? UsersForRelease03(records) : std::string(records);
+  peers.SendAnyway(peer, cluster::TellUsers{told});
+}
+
 void AccessControl::Announce(std::string_view records, cluster::NodeId but) {
   replica_.SyncNextCommit();
   for (const auto& [peer, since] : member_.links()) {
-    cluster::Peers& peers = member_.node().peers();
-    if (peer != but) peers.SendAnyway(peer, cluster::TellUsers{records});
+    if (peer != but) Tell(peer, records);
   }
 }
 
 void AccessControl::PeerUp(cluster::NodeId peer) {
-  cluster::Peers& peers = member_.node().peers();
-  peers.SendAnyway(peer, cluster::TellUsers{register_->Encode(register_->Names())});
+  Tell(peer, register_->Encode(register_->Names()));
   if (!was_told_) awaited_.insert(peer);
 }
 

@@ -44,6 +44,8 @@ class AccessControl {
   // Closes clients that take too long to authenticate, or are too many.
   void LimitStrangers(Now now);
 
+  // Returns the error if a member could not hold the user to its rules, or "".
+  std::string_view WhyNotSet(const User& user) const;
   void Set(const User& user, Now now);
   void Delete(const std::string& name, Now now);
   void Load(Users in_file, Now now);
@@ -63,6 +65,7 @@ class AccessControl {
  private:
   User DefaultOfRequirepass() const;
   void Adopt(const std::string& name, std::optional<User> user);
+  void Tell(cluster::NodeId peer, std::string_view records);
   void Announce(std::string_view records, cluster::NodeId but = cluster::kNoNode);
   void Log(const Session& session, Denial::Reason reason, std::string_view object,
            std::string_view user, Now now);

@@ -100,7 +100,7 @@ std::optional<bool> BlockSession::MayCall(Args args) {
   args = InWordsOfTable(parts_.config.renamed_commands, args, words);
   const Command* const command = args.empty() ? nullptr : FindByArgs(args);
   if (command == nullptr) return std::nullopt;
-  return session_.user == nullptr || !session_.user->Check(*command, args);
+  return session_.user == nullptr || !session_.user->Check(*command, args, session_.database);
 }
 
 void BlockSession::Log(ScriptLogLevel level, std::string_view text) {

@@ -15,6 +15,7 @@
 #include "server/core/redirect.h"
 #include "server/core/room.h"
 #include "server/core/scripts.h"
+#include "server/core/select.h"
 #include "server/core/sentinel.h"
 #include "server/core/transactions.h"
 #include "server/execute/stored_args.h"
@@ -232,7 +233,7 @@ Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
   const Command* command = FindCommand(args[0]);
   if (session.is_of_sentinel && !IsCommandOfSentinel(args)) command = nullptr;
   if (command != nullptr && command->HasTrait(kWrapsCommand) && !session.command_levels &&
-      !session.user->Check(*command, args)) {
+      !session.user->Check(*command, args, session.database)) {
     const auto request = ParseQuorumRequest(args, session.levels);
     // Run a command that DYN.QUORUM wraps. Other forms of DYN.QUORUM, and errors, go to its
     // handler.
@@ -345,6 +346,9 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
 
 void Dispatcher::Enqueue(Session& session, const Command& command, Args args) {
   Transaction& transaction = session.transaction;
+  if (command.HasTrait(kSelects)) {
+    if (const auto database = ParseSelect(args, parts_.config)) transaction.selects = *database;
+  }
   // If EXEC is already certain to fail, do not store the command.
   if (!transaction.has_failed && !transaction.watched_key_changed) {
     for (const std::string_view arg : args) transaction.queued_bytes += arg.size();

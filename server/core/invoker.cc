@@ -13,7 +13,7 @@ namespace cartwheel::server {
 
 std::string WhyOptionIsDenied(const Session& session, const Command& command, Args args) {
   const std::string_view option =
-      session.user == nullptr ? "" : session.user->DeniedOptionOf(command, args);
+      session.user == nullptr ? "" : session.user->DeniedOptionOf(command, args, session.database);
   if (option.empty()) return {};
   return "ERR " + std::string(option) +
          " option of SORT denied due to insufficient ACL permissions.";

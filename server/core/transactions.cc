@@ -81,12 +81,14 @@ bool Transactions::AskCoordinators(Session& session, std::vector<QueuedCommand>&
 }
 
 Transactions::Place Transactions::PlaceOf(const Session& session, const QueuedCommand& queued,
-                                          Args args) const {
+                                          Args args, cluster::Database selected) const {
   const Command& command = *queued.command;
   if (queued.levels) return Place::kEndsBlock;
-  // A command that the ACL denies only has to get its error.
-  if (session.user->Check(command, args) || !session.user->DeniedOptionOf(command, args).empty())
-    return Place::kAfterBlock;
+  // A command that the ACL denies only has to get its error. But behind a later SELECT it might be
+  // allowed, and would run in the wrong database.
+  const User& user = *session.user;
+  if (user.Check(command, args, selected) || !user.DeniedOptionOf(command, args, selected).empty())
+    return user.LimitsDatabases() ? Place::kEndsBlock : Place::kAfterBlock;
   const cluster::Routing& routing = cluster_->routing();
   if (FindsKeys(command, args) ? routing.IsOneTeam() || routing.MaySpan()
                                : command.HasTrait(kSelects) || RunsOnAnyNode(command))
@@ -100,11 +102,14 @@ void Transactions::FillBlock(const Session& session, std::span<const QueuedComma
                              ForwardedTransaction& transaction) {
   in_block_.clear();
   transaction.commands.reserve(queue.size());
+  cluster::Database selected = session.database;
   for (size_t i = 0; i < queue.size(); ++i) {
     std::vector<std::string_view> args = queue[i].views();
-    const Place place = PlaceOf(session, queue[i], args);
+    const Place place = PlaceOf(session, queue[i], args, selected);
     if (place == Place::kEndsBlock) return;
     if (place == Place::kAfterBlock) continue;
+    if (queue[i].command->HasTrait(kSelects))
+      selected = ParseSelect(args, config_).value_or(selected);
     scripts_.NameAsText(*queue[i].command, args);
     transaction.commands.push_back(std::move(args));
     in_block_.push_back(i);

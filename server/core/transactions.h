@@ -45,7 +45,8 @@ class Transactions {
 
   bool AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
                        std::vector<WatchedKey> watched, Now now);
-  Place PlaceOf(const Session& session, const QueuedCommand& queued, Args args) const;
+  Place PlaceOf(const Session& session, const QueuedCommand& queued, Args args,
+                cluster::Database selected) const;
   void FillBlock(const Session& session, std::span<const QueuedCommand> queue,
                  ForwardedTransaction& transaction);
   bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,

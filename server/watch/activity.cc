@@ -84,7 +84,7 @@ std::string JsonOfDifference(const OptionAgreement::Difference& difference) {
 }  // namespace
 
 bool MayRun(const User& user, std::initializer_list<std::string_view> words) {
-  return !user.Check(*FindByArgs(words), words);
+  return !user.Check(*FindByArgs(words), words, /*selected=*/0);
 }
 
 std::string HistoryJson(const Parts& parts, int64_t after_ms) {

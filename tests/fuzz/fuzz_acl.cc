@@ -34,12 +34,12 @@ void CheckUser(const User& user, std::string_view requests) {
   Require(told.Rules() == user.Rules(), "they give the same rules again");
   for (const Command& command : CommandTable()) {
     const std::vector<std::string_view> args = {command.name};
-    Require(told.Check(command, args) == user.Check(command, args), "and the same commands");
+    Require(told.Check(command, args, 0) == user.Check(command, args, 0), "and the same commands");
   }
   for (const std::string_view line : SplitLines(requests)) {
     const auto args = WordsOfRules(line);
     if (const Command* const command = args.empty() ? nullptr : FindByArgs(args))
-      Require(told.Check(*command, args) == user.Check(*command, args), "and the same keys");
+      Require(told.Check(*command, args, 0) == user.Check(*command, args, 0), "and the same keys");
   }
 }
 

@@ -11,12 +11,12 @@
 namespace cartwheel::server::selector_test {
 namespace {
 
-TEST(RulesOfLaterServers, AreTakenUnlessTheyWouldLimitDatabases) {
+TEST(RulesOfLaterServers, AreTaken) {
   Selector selector(/*all_channels=*/true);
-  for (const char* rule : {"alldbs", "+@all", "-waitaof", "-hexpire", "-VADD", "-commandlog|reset",
-                           "-json.set", "-@search", "-@array"})
+  for (const char* rule : {"resetdbs", "DB=0,1", "alldbs", "+@all", "-waitaof", "-hexpire", "-VADD",
+                           "-commandlog|reset", "-json.set", "-@search", "-@array"})
     EXPECT_TRUE(selector.Apply(rule)) << rule;
-  for (const char* rule : {"resetdbs", "db=0,1", "-nosuch", "-no.such", "-@nosuch"})
+  for (const char* rule : {"db=", "db=1,", "db=-1", "db=x", "-nosuch", "-no.such", "-@nosuch"})
     EXPECT_FALSE(selector.Apply(rule)) << rule;
 }
 
@@ -27,7 +27,7 @@ Selector Of(std::initializer_list<std::string_view> rules) {
 }
 
 bool Allows(const Selector& selector, const Command& command) {
-  return !selector.Check(command, std::vector<std::string_view>(4, "shop:1"));
+  return !selector.Check(command, std::vector<std::string_view>(4, "shop:1"), 0);
 }
 
 TEST(RightsOfDynCommands, EachNeedsThatOfItsCounterpartOrHasNone) {
