@@ -142,6 +142,9 @@ enum class Mutation : uint8_t {
   kWritesPastIntent,        // a write does not wait for an intent
   kNoIntentForReadKey,      // a key that a block has only read gets no intent
   kAppliesAnyIntent,        // the intent of an aborted block is applied
+  kFreezesUnsettled,        // a moment does not wait for the outcomes of spanning blocks
+  kShowsOneFilter,          // the siblings of a Bloom filter are not united
+  kSharesArrayPositions,    // two nodes give the same position to new elements of a JSON array
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -274,6 +277,9 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "writes-past-intent",
     "no-intent-for-read-key",
     "applies-any-intent",
+    "freezes-unsettled",
+    "shows-one-filter",
+    "shares-array-positions",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -55,12 +55,15 @@ Splicing Splicing::InverseFor(std::string_view value) const {
 }
 
 void Splicing::EncodeTo(std::string& out) const {
-  AppendNumber(kept, out);
-  for (const Splice& splice : splices) {
-    AppendNumber(splice.offset, out);
-    AppendNumber(splice.bytes.size(), out);
-    out.append(splice.bytes);
-  }
+  const size_t before = out.size();
+  size_t most = before + kMostVarintBytes;
+  for (const Splice& splice : splices) most += 2 * kMostVarintBytes + splice.bytes.size();
+  out.resize_and_overwrite(most, [&](char* first, size_t) {
+    char* at = PutVarint(kept, first + before);
+    for (const auto& [offset, bytes] : splices)
+      at = std::ranges::copy(bytes, PutVarint(bytes.size(), PutVarint(offset, at))).out;
+    return static_cast<size_t>(at - first);
+  });
 }
 
 std::optional<Splicing> Splicing::Decode(std::string_view bytes) {

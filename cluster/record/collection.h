@@ -45,6 +45,8 @@ class Collection {
   // ---- by name (not for lists)
 
   virtual std::optional<Item> Find(std::string_view name) = 0;
+  // Calls `each` for the item's siblings that Find does not show, the latest first.
+  virtual void ForEachHidden(std::string_view /*name*/, const Each& /*each*/) {}
   virtual std::optional<uint64_t> RankOf(std::string_view name) = 0;
   // Adds the item, or replaces the one that has its name.
   virtual void Put(const Item& item) = 0;
@@ -78,7 +80,7 @@ class Collection {
   // Removes the items that have these ranks. The ranks must be in ascending order.
   virtual void EraseEach(std::span<const uint64_t> ranks) = 0;
 
-  // ---- a sorted set, and a stream
+  // ---- a sorted set, a stream and a JSON document
 
   // Returns how many members have a score below `score`. With `with_equal`, members with exactly
   // that score count too.

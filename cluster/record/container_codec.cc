@@ -44,22 +44,28 @@ bool HasElements(const Container& container) {
   return !container.elements.empty() || !container.element_counters.empty() || container.paging;
 }
 
-// Returns the format number of the container. A message does not carry Paging::type, so the root of
-// a stream has kLaterRootFormat only in the stored form.
+uint8_t FormatOfItems(Type type, bool expire) {
+  if (type == Type::kJson) return kJsonFormat;
+  return type == Type::kStream || expire ? kLaterElementsFormat : kElementsFormat;
+}
+
+// Returns the format number of the container. A message does not carry Paging::type, so that type
+// counts only in the stored form.
 uint8_t FormatOf(const Container& container, bool is_stored) {
   if (!HasElements(container)) return kContainerFormat;
-  if (container.paging && HasTrims(container.paging->cleared)) return kTrimmedRootFormat;
-  if (container.paging)
-    return is_stored && container.paging->type == Type::kStream ? kLaterRootFormat : kRootFormat;
-  const auto is_later = [](const Element& each) {
-    return each.type == Type::kStream || Expires(each);
-  };
-  return std::ranges::any_of(container.elements, is_later) ? kLaterElementsFormat : kElementsFormat;
+  if (container.paging) {
+    const Type type = is_stored ? container.paging->type : Type::kString;
+    if (type == Type::kJson || HasTrims(container.paging->cleared)) return kLatestRootFormat;
+    return type == Type::kStream ? kLaterRootFormat : kRootFormat;
+  }
+  uint8_t format = kElementsFormat;
+  for (const Element& each : container.elements)
+    format = std::max(format, FormatOfItems(each.type, Expires(each)));
+  return format;
 }
 
 uint8_t FormatOf(const PackedElements& packed) {
-  const bool is_later = packed.type() == Type::kStream || packed.base.has_expiries;
-  return is_later ? kLaterElementsFormat : kElementsFormat;
+  return FormatOfItems(packed.type(), packed.base.has_expiries);
 }
 
 [[gnu::noinline]] bool MayAnyPartBeHidden(const Container& container) {
@@ -262,8 +268,9 @@ void TakeVersion(ContainerReader& in, Version& version) {
   const uint64_t head = in.Little<1>();
   version.type = static_cast<Type>(head >> kTypeShift);
   version.is_sparse = (head & kIsSparse) != 0;
-  in.Require(version.type == Type::kString &&
-             (head & 0x0f & ~(kOtherValueDot | kHasExpiry | kIsSparse)) == 0);
+  in.Require(
+      (version.type == Type::kString || (version.type == Type::kBloom && !version.is_sparse)) &&
+      (head & 0x0f & ~(kOtherValueDot | kHasExpiry | kIsSparse)) == 0);
   version.value_dot = version.dot;
   if ((head & kOtherValueDot) != 0) {
     version.value_dot = in.TakeDot();
@@ -336,7 +343,7 @@ void TakePaging(ContainerReader& in, Container& root) {
     return in.Require(paging.cleared.empty() || JoinCleared(paging.cleared, {}) == paging.cleared);
   }
   paging.type = Type{in.Byte()};
-  in.Require(paging.type <= Type::kStream);
+  in.Require(paging.type <= Type::kJson);
   DecisionNumber none = 0;
   TakeContext(in, paging.strays, none);
   in.Require(none == 0);
@@ -360,7 +367,8 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   if (!in.ok()) return;
   const uint64_t format = head >> 4;
   if (format > kNewestFormat) return in.Fail(ContainerFault::kNewerFormat);
-  const bool has_items = format == kElementsFormat || format == kLaterElementsFormat;
+  const bool has_items =
+      format == kElementsFormat || format == kLaterElementsFormat || format == kJsonFormat;
   if (has_items) known_flags |= kHasSiblings;
   if (format < kContainerFormat || (head & 0x0f & ~known_flags) != 0) {
     return in.Fail(ContainerFault::kMalformed);

@@ -23,7 +23,8 @@
 //           number of pages, of each: its range (page_range.h), container
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
 //           stored root. So release 0.2, which lacks these, sees that a later release wrote them
-//   format 8: as 4, for a root whose cleared dots have trims, which release 0.3 lacks
+//   format 8: as 4, for a root whose cleared dots have trims, or the stored root of a document
+//   format 9: as 3, for the items of a JSON document. Release 0.3 lacks 8 and 9
 //   u32     stored form only: RecordChecksum of all that
 //
 // Format 7 is another stored form of a long string (spliced_record.h).
@@ -57,8 +58,9 @@ inline constexpr uint8_t kElementsFormat = 3;
 inline constexpr uint8_t kRootFormat = 4;
 inline constexpr uint8_t kLaterElementsFormat = 5;
 inline constexpr uint8_t kLaterRootFormat = 6;
-inline constexpr uint8_t kTrimmedRootFormat = 8;
-inline constexpr uint8_t kNewestFormat = kTrimmedRootFormat;
+inline constexpr uint8_t kLatestRootFormat = 8;
+inline constexpr uint8_t kJsonFormat = 9;
+inline constexpr uint8_t kNewestFormat = kJsonFormat;
 
 enum class ContainerFault : uint8_t {
   kTooShort,
@@ -104,7 +106,7 @@ bool PeekMayBeHidden(std::string_view record);
 // Whether the record is the root of a key with pages. It reads only the first byte, unverified.
 inline bool PeekIsRoot(std::string_view record) {
   const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
-  return format == kRootFormat || format == kLaterRootFormat || format == kTrimmedRootFormat;
+  return format == kRootFormat || format == kLaterRootFormat || format == kLatestRootFormat;
 }
 
 // The bytes of an empty container in a message: the format, 0 actors and 0 versions.

@@ -6,7 +6,7 @@
 //   then for each element: varint length of the rest of the element, one byte with the flags and
 //     the length of the head, the head, the name, the value
 //   the head
-//     name      in a hash or a stream: varint length of the name
+//     name      in a hash, a stream or a document: varint length of the name
 //     order     sorted set: varint zigzag of the score times 2 if it is an integer; else 1 and u64
 //               list: the same for the distance in units of kPlaceStep; else 1 and varint zigzag
 //               other types: varint zigzag of the distance
@@ -41,6 +41,7 @@ enum ElementFlags : uint8_t { kDotFollows = 0x80, kClockFollows = 0x40 };
 inline constexpr uint8_t kHeadLength = 0x3f;
 inline constexpr uint8_t kTypeFollows = 0x80;
 inline constexpr uint8_t kExpiringFields = 6;
+inline constexpr uint8_t kJsonItems = 7;  // the byte of Type::kJson
 // The most bytes that an encoded element takes beside its name and value. They hold its length, its
 // flags, the name's length, an order, a dot with its actor, a clock, and an expiry.
 inline constexpr size_t kMostElementFrame =
@@ -66,6 +67,7 @@ class StoredActors {
 };
 
 constexpr Type TypeOfByte(uint8_t type_byte) {
+  if (type_byte == kJsonItems) return Type::kJson;
   return type_byte == kExpiringFields ? Type::kHash : static_cast<Type>(type_byte);
 }
 
@@ -82,8 +84,11 @@ struct ElementBase {
   explicit ElementBase(std::span<const Element> elements);
 
   bool has_clock() const { return HasTimedItems(type); }
-  bool has_names_and_values() const { return type == Type::kHash || type == Type::kStream; }
-  uint8_t type_byte() const { return has_expiries ? kExpiringFields : static_cast<uint8_t>(type); }
+  bool has_names_and_values() const { return type >= Type::kHash && type <= Type::kJson; }
+  uint8_t type_byte() const {
+    if (type == Type::kJson) return kJsonItems;
+    return has_expiries ? kExpiringFields : static_cast<uint8_t>(type);
+  }
   // Returns the dot number that an element of this order has if its dot is not stored.
   uint64_t NumberAt(ItemOrder at) const {
     if (type == Type::kSortedSet) return dot.number;

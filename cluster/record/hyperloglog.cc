@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "cluster/base/encoding.h"
+#include "cluster/base/murmur_hash.h"
 
 namespace cartwheel::cluster::hyperloglog {
 namespace {
@@ -24,22 +25,6 @@ constexpr size_t kDenseBytes = kHeadBytes + kRegisters * kRankBits / 8;
 constexpr uint8_t kHighestSparseRank = 32;
 constexpr size_t kLongestRunOfRanks = 4;
 constexpr size_t kLongestShortRunOfZeros = 64;
-
-// Appleby's MurmurHash64A, with Redis's seed.
-uint64_t Murmur(std::string_view bytes) {
-  constexpr uint64_t kFactor = 0xc6a4a7935bd1e995;
-  constexpr int kShift = 47;
-  uint64_t hash = 0xadc83b19 ^ (bytes.size() * kFactor);
-  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
-    const uint64_t word = LoadLittle<8>(bytes.data()) * kFactor;
-    hash = (hash ^ ((word ^ word >> kShift) * kFactor)) * kFactor;
-  }
-  for (size_t i = 0; i < bytes.size(); ++i)
-    hash ^= uint64_t{static_cast<uint8_t>(bytes[i])} << (8 * i);
-  if (!bytes.empty()) hash *= kFactor;
-  hash = (hash ^ hash >> kShift) * kFactor;
-  return hash ^ hash >> kShift;
-}
 
 std::string Head(bool is_dense) {
   std::string head(kMagic);
@@ -237,7 +222,8 @@ double Tau(double x) {
 }  // namespace
 
 Mark MarkOf(std::string_view element) {
-  const uint64_t hash = Murmur(element);
+  constexpr uint64_t kSeedOfRedis = 0xadc83b19;
+  const uint64_t hash = MurmurHash64A(element, kSeedOfRedis);
   const int zeros = std::min(std::countr_zero(hash >> kIndexBits), kHighestRank - 1);
   return {.index = hash % kRegisters, .rank = static_cast<uint8_t>(zeros + 1)};
 }

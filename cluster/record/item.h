@@ -3,7 +3,7 @@
 // The order of a sorted set's member comes from its score. In a list, a push takes the next order
 // at its end of the list, at a distance that leaves room for later insertions. The fields of a hash
 // and the members of a set are numbered as they were added. The order of a stream's item follows
-// from its name (stream_item.h).
+// from its name (stream_item.h). All items of a JSON document have the order 0.
 #pragma once
 
 #include <bit>
@@ -16,7 +16,7 @@ namespace cartwheel::cluster {
 
 struct Item {
   std::string_view name{};   // a field, a member or a stream item's name; empty in a list
-  std::string_view value{};  // used only in a hash, a list or a stream
+  std::string_view value{};  // not used in a set or a sorted set
   double score = 0;          // used only in a sorted set
   // When a hash's field expires. A Collection still returns the field after that time.
   ExpireAt expire_at = kNoExpiry;

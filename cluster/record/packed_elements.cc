@@ -184,7 +184,7 @@ void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElemen
     head = in.Byte();
   }
   const Type type = TypeOfByte(head);
-  if (type == Type::kString || type > Type::kStream) return;
+  if (type == Type::kString || type > Type::kJson) return;
   packed.count = in.Varint();
   packed.base_bytes = in.rest();
   packed.base = TakeElementBase(in, head);

@@ -2,13 +2,14 @@
 // bits for its type, then the hash of its name or, in a list, the beginning of its position. So
 // each type has a *quarter* of all places. A page holds a range of places within one quarter.
 //
-//   | streams : lists | sets | sorted sets | hashes |
+//   | streams : documents : lists | sets | sorted sets | hashes |
 //
-// Streams have the first eighth of the lists' quarter, which a list would reach only after 6
-// trillion pushes. A page of a list may cover these places too. When such a page gets an item of a
-// stream, the page is split at kFirstListPlace.
+// Streams and JSON documents have the beginning of the lists' quarter, which a list would reach
+// only after 6 trillion pushes. A page of a list may cover these places too. When such a page gets
+// an item of one of those types, the page is split behind that type's last place. The place of a
+// document's item is the first 15 bytes of its name.
 //
-// A place has 64 *coarse* bits, and then 64 *fine* ones, which only the long ids of a stream use.
+// A place has 64 *coarse* bits, and then 64 *fine* ones, which only streams and documents use.
 // Pages are split between coarse places wherever that is possible. Such a range is stored and sent
 // as its first and its last coarse place, as in release 0.3. Any other range is the numbers 1 and
 // 0, and then both parts of both places.
@@ -85,29 +86,32 @@ PageRange TakeRange(const auto& take) {
 using PageRanges = boost::container::small_vector<PageRange, 1>;
 
 inline constexpr int kPlaceBitsOfStream = 59;
-inline constexpr ItemPlace kFirstListPlace(uint64_t{1} << kPlaceBitsOfStream);
+inline constexpr ItemPlace kFirstJsonPlace(uint64_t{1} << kPlaceBitsOfStream);
+inline constexpr size_t kCoarseBytesOfJson = 7;
+inline constexpr ItemPlace kFirstListPlace(kFirstJsonPlace.coarse +
+                                           (uint64_t{1} << 8 * kCoarseBytesOfJson));
 // The head of a stream has the last coarse place of streams.
-inline constexpr ItemOrder kOrderOfStreamHead = kFirstListPlace.coarse - 1;
+inline constexpr ItemOrder kOrderOfStreamHead = kFirstJsonPlace.coarse - 1;
 // No item has this place, since it would be an entry whose id has more than 64 bits.
 inline constexpr ItemPlace kUnusedPlace(kOrderOfStreamHead - 1);
 inline constexpr size_t kQuarters = 4;
 
 // If concurrent writes gave a key several of these types, the first one in this list is shown. The
 // first four entries are also the types of the four quarters, in the order of their places.
-inline constexpr Type kCollectionTypes[] = {Type::kList, Type::kSet, Type::kSortedSet, Type::kHash,
-                                            Type::kStream};
+inline constexpr Type kCollectionTypes[] = {Type::kList, Type::kSet,    Type::kSortedSet,
+                                            Type::kHash, Type::kStream, Type::kJson};
 
 constexpr PageRange QuarterOf(ItemPlace place) {
   constexpr uint64_t kWithin = (uint64_t{1} << kPlaceBitsOfItem) - 1;
   return PageRange::Coarse(place.coarse & ~kWithin, place.coarse | kWithin);
 }
-// Returns the quarter of this type. The type must not be kStream, which has no quarter of its own.
 constexpr PageRange QuarterOf(Type type) {
+  if (type >= Type::kStream) type = Type::kList;
   return QuarterOf(ItemPlace((static_cast<uint64_t>(type) - 1) << kPlaceBitsOfItem));
 }
 constexpr Type TypeAt(ItemPlace place) {
-  return place < kFirstListPlace ? Type::kStream
-                                 : kCollectionTypes[place.coarse >> kPlaceBitsOfItem];
+  if (place >= kFirstListPlace) return kCollectionTypes[place.coarse >> kPlaceBitsOfItem];
+  return place < kFirstJsonPlace ? Type::kStream : Type::kJson;
 }
 // Returns the type of the items that a stored page may have.
 constexpr Type TypeOfPage(PageRange range) {

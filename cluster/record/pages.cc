@@ -30,8 +30,8 @@ ItemPlace PlaceAmongCuts(const Element& element, bool is_coarse) {
 std::span<const Element> ElementsNear(const Elements& elements, PageRange range) {
   if (elements.empty()) return {};
   const Type type = elements.front().type;
-  const bool is_elsewhere = type == elements.back().type && type != Type::kExpiry &&
-                            !QuarterOf(type == Type::kStream ? Type::kList : type).Overlaps(range);
+  const bool is_elsewhere =
+      type == elements.back().type && type != Type::kExpiry && !QuarterOf(type).Overlaps(range);
   return {elements.data(), is_elsewhere ? 0 : elements.size()};
 }
 
@@ -140,6 +140,9 @@ Container PartOf(const Container& page, PageRange range) {
 std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes, Cuts allowed) {
   const size_t total = StoredBytesOfItems(page);
   if (total <= page_bytes) return {};
+  // Release 0.3 has no documents.
+  if (!page.elements.empty() && page.elements.back().type == Type::kJson)
+    allowed = Cuts::kFineIfNeeded;
   std::vector<ItemPlace> cuts;
   const size_t parts = total / (page_bytes - page_bytes / 4) + 1;
   if (const auto cut = parts == 2 ? CutBesidePush(page.elements, allowed) : std::nullopt)

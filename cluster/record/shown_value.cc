@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cluster/record/bloom_filter.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/hyperloglog.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -36,17 +38,30 @@ std::string UnionOfSiblings(const Container& container, int64_t now_ms) {
   return hyperloglog::Encode(ranks, is_dense ? 0 : hyperloglog::kDefaultMostSparseBytes);
 }
 
+std::string UnionOfFilters(const Container& container, const Version& winner, int64_t now_ms) {
+  std::string all(winner.bytes);
+  if (IsPlanted(Mutation::kShowsOneFilter)) return all;
+  for (const Version& version : container.versions) {
+    if (&version != &winner && version.type == Type::kBloom &&
+        !IsExpired(version.expire_at, now_ms))
+      all = UniteFilters(std::move(all), version.bytes);
+  }
+  return all;
+}
+
 }  // namespace
 
 bool HasSiblingsThatUnite(const Container& container, int64_t now_ms) {
   if (container.versions.size() < 2) return false;
   size_t live = 0;
+  size_t filters = 0;
   for (const Version& version : container.versions) {
     if (IsExpired(version.expire_at, now_ms)) continue;
-    if (!hyperloglog::IsOne(version.bytes)) return false;
+    if (version.type != Type::kBloom && !hyperloglog::IsOne(version.bytes)) return false;
+    filters += version.type == Type::kBloom ? 1 : 0;
     ++live;
   }
-  return live > 1;
+  return live > 1 && (filters == 0 || filters == live);
 }
 
 std::optional<int64_t> IntegerIn(std::string_view bytes) {
@@ -75,8 +90,11 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
              .bytes = winner->bytes,
              .expire_at = winner->expire_at,
              .written_at_ms = winner->hlc.unix_ms()};
-    if (HasSiblingsThatUnite(container, now_ms))
+    if (container.versions.size() > 1 && winner->type == Type::kBloom) {
+      value.bytes = text = UnionOfFilters(container, *winner, now_ms);
+    } else if (HasSiblingsThatUnite(container, now_ms)) {
       value.bytes = text = UnionOfSiblings(container, now_ms);
+    }
     if (!counts) return value;
   } else {
     value.written_at_ms = now_ms;  // a counter stores no time of writing, so the present is used

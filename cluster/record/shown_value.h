@@ -24,8 +24,8 @@ namespace cartwheel::cluster {
 // for any other text, and if the number does not fit in int64_t.
 std::optional<int64_t> IntegerIn(std::string_view bytes);
 
-// Whether the key has several versions that have not expired, and all of these are HyperLogLogs.
-// Commands then see their union, so no sibling is hidden.
+// Whether the key has several versions that have not expired, and all of these are HyperLogLogs
+// or all are Bloom filters. Commands then see their union, so no sibling is hidden.
 bool HasSiblingsThatUnite(const Container& container, int64_t now_ms);
 
 // Returns the value that commands see, or nullopt if the key does not exist for them. The value's

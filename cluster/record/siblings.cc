@@ -138,7 +138,7 @@ std::vector<Version> SiblingsOfItem(const Container& container, std::string_view
   if (HasMarks(container)) return SiblingsOfItem(AsShown(container), name, now_ms, texts);
   std::string unused;
   const auto shown = ShownValue(container, now_ms, unused);
-  if (!shown || shown->type == Type::kString || shown->type == Type::kList) return {};
+  if (!shown || !IsCollection(shown->type) || shown->type == Type::kList) return {};
   SmallCollection collection(&container, shown->type, {});
   const auto item = collection.Find(name);
   if (!item) return {};

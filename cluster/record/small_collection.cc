@@ -412,6 +412,12 @@ std::optional<Item> SmallCollection::Find(std::string_view name) {
   return Show(Found(*place));
 }
 
+void SmallCollection::ForEachHidden(std::string_view name, const Each& each) {
+  const ItemSiblings* const item = SiblingsNamed(siblings_, name);
+  for (size_t i = 1; item != nullptr && !item->was_replaced && i < item->versions.size(); ++i)
+    each(Show(item->versions[i]));
+}
+
 std::optional<uint64_t> SmallCollection::RankOf(std::string_view name) {
   if (!IsPacked()) Items();
   return Look(name);
@@ -506,8 +512,7 @@ uint64_t SmallCollection::CountBefore(std::string_view member, bool with_equal) 
   const auto is_before = [=](std::string_view name) {
     return with_equal ? name <= member : name < member;
   };
-  if (IsPacked())
-    return CountInPacked([&](PackedWalk& at) { return is_before(at.ReadNamed().name); });
+  if (IsPacked()) return CountInPacked([&](PackedWalk& at) { return is_before(at.ReadName()); });
   const std::span<const Element> items = Items();
   const auto end = std::ranges::partition_point(items, is_before, &Element::name);
   return static_cast<uint64_t>(end - items.begin());
@@ -600,6 +605,7 @@ void SmallCollection::Put(const Item& item) {
   const ItemOrder order = type_ == Type::kSortedSet ? OrderOf(item.score)
                           : place                   ? before.order
                           : type_ == Type::kStream  ? OrderOfStreamItem(item.name)
+                          : type_ == Type::kJson    ? 0
                                                     : next_order_++;
   const Element element =
       New({.order = order, .name = item.name, .value = item.value, .expire_at = item.expire_at});

@@ -55,6 +55,7 @@ class SmallCollection final : public ChangingCollection {
   std::string_view Keep(std::string bytes) override { return change_.Own(std::move(bytes)); }
 
   std::optional<Item> Find(std::string_view name) override;
+  void ForEachHidden(std::string_view name, const Each& each) override;
   std::optional<uint64_t> RankOf(std::string_view name) override;
   void Put(const Item& item) override;
   bool Remove(std::string_view name) override;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 
 #include <xxhash.h>
 
@@ -15,17 +16,21 @@ namespace {
 constexpr size_t kValueAt = 1;
 constexpr size_t kValueDigestBytes = 8;
 constexpr size_t kHeadSizeBytes = 4;
-constexpr size_t kHashedBlockBytes = 1024;
+constexpr size_t kHashedBlockBytes = 128;
 
 char FirstByteFor(std::string_view head) {
   return static_cast<char>(kSplicedFormat << 4 | (head[0] & 0x0f));
 }
 
-// A seed would make XXH3 compute a new secret for each block, so the offset comes in afterwards.
-uint64_t HashOfBlock(size_t offset, std::string_view block) {
+// XXH3 can give the same hash to similar blocks under similar seeds, so the offset comes in
+// afterwards.
+[[gnu::flatten]] uint64_t HashOfBlock(size_t offset, std::string_view block) {
   if (block.empty()) return 0;
   std::array<char, sizeof(uint64_t)> hash;
-  StoreLittle<sizeof(uint64_t)>(storage::ChecksumOf(block, 0), hash.data());
+  StoreLittle<sizeof(uint64_t)>(block.size() == kHashedBlockBytes
+                                    ? XXH3_64bits(block.data(), kHashedBlockBytes)
+                                    : storage::ChecksumOf(block, 0),
+                                hash.data());
   return XXH3_64bits_withSeed(hash.data(), hash.size(), offset);
 }
 
@@ -47,7 +52,11 @@ uint64_t DigestAfter(const SplicedRecord& before, std::span<const storage::Splic
     offset = std::max(offset, next_change - next_change % block.size());
     const size_t end = std::min(offset + block.size(), size);
     const std::string_view old = value.substr(std::min(offset, value.size()), block.size());
-    std::fill(std::ranges::copy(old, block.begin()).out, block.begin() + (end - offset), 0);
+    if (old.size() == block.size()) {
+      std::memcpy(block.data(), old.data(), kHashedBlockBytes);
+    } else {
+      std::fill(std::ranges::copy(old, block.begin()).out, block.end(), 0);
+    }
     for (const storage::Splice& splice : splices) {
       if (splice.offset >= end) break;
       const size_t from = std::max(splice.offset, offset);

@@ -92,7 +92,7 @@ Change AsPut(const Value& string) {
   StoredString copy{.is_sparse = string.is_sparse, .bytes = std::string(string.bytes)};
   if (string.unstored != nullptr) copy.Splice(*string.unstored);
   return copy.is_sparse ? Change::PutSparse(std::move(copy.bytes), string.expire_at)
-                        : Change::PutOwned(std::move(copy.bytes), string.expire_at);
+                        : Change::PutOwned(std::move(copy.bytes), string.expire_at, string.type);
 }
 
 }  // namespace cartwheel::cluster

@@ -15,8 +15,14 @@ enum class Type : uint8_t {
   kSortedSet = 3,
   kHash = 4,
   kStream = 5,
+  kJson = 6,     // a collection whose items are sorted by their names alone
+  kBloom = 7,    // no collection: a Bloom filter has versions, as a string has
   kExpiry = 15,  // marks an element that holds a collection's expiry; never the type of a key
 };
+
+constexpr bool IsCollection(Type type) {
+  return type != Type::kString && type != Type::kBloom;
+}
 
 // Absolute time in Unix milliseconds; 0 means "never expires". 48 bits are stored.
 using ExpireAt = int64_t;

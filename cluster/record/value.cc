@@ -29,8 +29,9 @@ Change Change::PutSparse(std::string table, ExpireAt expire_at) {
   return change;
 }
 
-Change Change::Splice(Splices splices, ExpireAt expire_at) {
+Change Change::Splice(Splices splices, ExpireAt expire_at, Type type) {
   Change change;
+  change.type_ = type;
   change.kind_ = Kind::kSplice;
   change.expire_at_ = expire_at;
   change.splices_ = std::make_unique<Splices>(std::move(splices));

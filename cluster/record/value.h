@@ -57,7 +57,7 @@ class Change {
   static Change Put(std::string_view borrowed, ExpireAt expire_at, Type type = Type::kString);
   static Change PutOwned(std::string bytes, ExpireAt expire_at, Type type = Type::kString);
   static Change PutSparse(std::string table, ExpireAt expire_at);
-  static Change Splice(Splices splices, ExpireAt expire_at);
+  static Change Splice(Splices splices, ExpireAt expire_at, Type type = Type::kString);
   static Change Delete();
   // A deletion that no client has asked for: the last item has gone, or the key has expired.
   static Change Vanish();

@@ -51,7 +51,8 @@ void KeyWriter::Make(const Change& change, const Before& before) {
              SplicesInPlace(change, before)) {
     effect_.is_visible = true;
   } else if (change.kind() == Kind::kSplice) {
-    Value string = before.type == Type::kString ? *before.value : Value{};
+    Value string =
+        before.type == change.type() ? *before.value : Value{.type = change.type(), .bytes = {}};
     string.expire_at = change.expire_at();
     string.unstored = &change.splices();
     return Make(AsPut(string), before);
@@ -143,14 +144,14 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
         replaced = record_.container.versions[0];
       if (options_.rivals == Rivals::kUnheard) RetractAll(seen);
       Supersede(seen);
-      PutValue(change.bytes(), change.is_sparse(), change.expire_at());
+      PutValue(change.type(), change.bytes(), change.is_sparse(), change.expire_at());
       break;
     case Change::Kind::kExpire:
       if (record_.bytes > 4 * pages_.page_bytes() && record_.container.versions.size() == 1)
         replaced = record_.container.versions[0];
-      shown == Type::kString ? MoveExpiryOfWinner(change.expire_at())
-                             : MoveExpiryOfCollection(change.expire_at());
-      if (shown != Type::kString && SendsInPlace({}))
+      !IsCollection(*shown) ? MoveExpiryOfWinner(change.expire_at())
+                            : MoveExpiryOfCollection(change.expire_at());
+      if (IsCollection(*shown) && SendsInPlace({}))
         return void(records_.Save(record_, options_.now_ms));
       break;
     case Change::Kind::kAdd:
@@ -174,7 +175,7 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
 // other owners. Returns false, and changes nothing, if the record has to be written whole.
 bool KeyWriter::SplicesInPlace(const Change& change, const Before& before) {
   Container& container = record_.container;
-  if (before.type != Type::kString || !container.IsOneString() ||
+  if (!container.IsOneString() || before.type != container.versions[0].type ||
       container.versions[0].bytes.size() <= 4 * pages_.page_bytes() || options_.seen != nullptr ||
       options_.keeps_to_release_03 || !(is_alone() || options_.may_be_in_place) ||
       IsExpired(change.expire_at(), options_.now_ms))
@@ -183,12 +184,13 @@ bool KeyWriter::SplicesInPlace(const Change& change, const Before& before) {
   storage::Splicing splicing{.kept = old.bytes.size(), .splices = {}};
   std::optional<Splices> of_table;
   if (change.kind() == Change::Kind::kSplice) {
+    if (old.type != change.type()) return false;
     if (old.is_sparse) of_table = SplicesOfSparse(old.bytes, change.splices());
     if (old.is_sparse ? !of_table : LeavesWideGap(old.bytes.size(), change.splices())) return false;
     splicing.splices = of_table ? of_table->List() : change.splices().List();
     if (options_.rivals == Rivals::kUnheard) RetractAll(nullptr);
     Supersede(nullptr);
-    PutValue(old.bytes, old.is_sparse, change.expire_at());
+    PutValue(old.type, old.bytes, old.is_sparse, change.expire_at());
   } else {
     MoveExpiryOfWinner(change.expire_at());
   }
@@ -244,13 +246,14 @@ void KeyWriter::Supersede(const Seen* seen) {
     NoteDeletion(container, Mint());
 }
 
-void KeyWriter::PutValue(std::string_view bytes, bool is_sparse, ExpireAt expire_at) {
+void KeyWriter::PutValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at) {
   const Dot dot = Mint();
   const DecisionNumber number = decision();
   if (number != 0) NoteDecision(record_.container, number);
   Put(record_.container, {.dot = dot,
                           .value_dot = number == 0 ? dot : Dot{kDeciders, number},
                           .hlc = TimeOfWrite(),
+                          .type = type,
                           .is_sparse = is_sparse,
                           .expire_at = expire_at,
                           .bytes = bytes});
@@ -326,10 +329,11 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
   const ElementsChange* const items =
       change.kind() == Kind::kElements ? &change.elements() : nullptr;
   // Copy the new value, because its bytes may point into a record that is changed below.
-  const Change put = change.kind() != Kind::kPut ? Change()
-                     : change.is_sparse()
-                         ? Change::PutSparse(std::string(change.bytes()), change.expire_at())
-                         : Change::PutOwned(std::string(change.bytes()), change.expire_at());
+  const Change put =
+      change.kind() != Kind::kPut ? Change()
+      : change.is_sparse()
+          ? Change::PutSparse(std::string(change.bytes()), change.expire_at())
+          : Change::PutOwned(std::string(change.bytes()), change.expire_at(), change.type());
   if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged) {
     items_.Split(record_);
     wrote_root_ = true;

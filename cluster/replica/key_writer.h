@@ -34,7 +34,7 @@ class KeyWriter {
   bool SplicesInPlace(const Change& change, const Before& before);
   void Delete();
   void Supersede(const Seen* seen);
-  void PutValue(std::string_view bytes, bool is_sparse, ExpireAt expire_at);
+  void PutValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at);
   void MoveExpiryOfWinner(ExpireAt expire_at);
   void MoveExpiryOfAll(ExpireAt expire_at);
   void MoveExpiryOfCollection(ExpireAt expire_at) { items_.MoveExpiry(record_, Mint(), expire_at); }

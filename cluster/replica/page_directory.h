@@ -73,10 +73,10 @@ class PageDirectory {
   uint64_t ItemsOf(Type type) const { return items_[static_cast<size_t>(type) - 1]; }
   uint64_t items() const { return std::reduce(items_.begin(), items_.end()); }
   // Returns the rank of the first item of `type`, which must be the type that the key shows. Only
-  // items of a stream can come before that item: a stream has the lowest places, but every other
-  // type hides it.
+  // items of a stream or a document can come before that item: these have the lowest places, but
+  // every other type hides them.
   uint64_t FirstRankOf(Type type) const {
-    return type == Type::kStream ? 0 : ItemsOf(Type::kStream);
+    return type >= Type::kStream ? 0 : ItemsOf(Type::kStream) + ItemsOf(Type::kJson);
   }
   // Returns the first type in kCollectionTypes that has items, or kString if there are no items.
   Type type() const;

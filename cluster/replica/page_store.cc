@@ -40,9 +40,9 @@ std::optional<ItemOrder> ShownOrderOf(const StoredRecord& page, Type type, std::
   return OrderOf(counted->counter.SumOfScores(order ? ScoreOf(*order) : 0));
 }
 
-bool HasItemsOfStream(const StoredRecord& page) {
-  if (!page.packed.empty()) return page.packed.type() == Type::kStream;
-  return !page.container.elements.empty() && page.container.elements.back().type == Type::kStream;
+bool HasItemsOf(Type type, const StoredRecord& page) {
+  if (!page.packed.empty()) return page.packed.type() == type;
+  return std::ranges::binary_search(page.container.elements, type, {}, &Element::type);
 }
 
 }  // namespace
@@ -282,12 +282,14 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
                      std::span<const ItemPlace> cuts) {
   const bool is_empty = page.packed.empty() && page.container.IsDeleted();
   if (is_empty && records_.ownership().alone) return Erase(large, range, page);
-  std::vector<ItemPlace> with_end;
-  if (const ItemPlace end = kFirstListPlace;
-      range.first < end && range.last >= end && HasItemsOfStream(page)) {
+  std::vector<ItemPlace> with_ends;
+  for (const ItemPlace end : {kFirstJsonPlace, kFirstListPlace}) {
+    if (range.first >= end || range.last < end || !HasItemsOf(TypeAt(end.previous()), page))
+      continue;
     records_.Unpack(page);
-    std::ranges::set_union(cuts, std::span(&end, 1), std::back_inserter(with_end));
-    cuts = with_end;
+    std::vector<ItemPlace> all;
+    std::ranges::set_union(cuts, std::span(&end, 1), std::back_inserter(all));
+    cuts = with_ends = std::move(all);
   }
   Follow(large, range, page);
   if (cuts.empty()) return Store(large, range, page, CountShown(large, range, page));

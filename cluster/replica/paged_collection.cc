@@ -200,6 +200,11 @@ std::optional<Item> PagedCollection::Find(std::string_view name) {
   return PageAt(ItemPlaceOf(type_, name)).items->Find(name);
 }
 
+void PagedCollection::ForEachHidden(std::string_view name, const Each& each) {
+  Visit(PageAt(ItemPlaceOf(type_, name)),
+        [&](SmallCollection& items) { items.ForEachHidden(name, each); });
+}
+
 std::optional<uint64_t> PagedCollection::RankOf(std::string_view name) {
   OpenPage& page = PageAt(ItemPlaceOf(type_, name));
   const auto item = page.items->Find(name);
@@ -402,7 +407,7 @@ uint64_t PagedCollection::CountBelow(double score, bool with_equal) {
 }
 
 uint64_t PagedCollection::CountBefore(std::string_view member, bool with_equal) {
-  if (type_ == Type::kStream) {
+  if (type_ != Type::kSortedSet) {
     OpenPage& page = PageAt(ItemPlaceOf(type_, member));
     return ItemsBefore(page) + page.items->CountBefore(member, with_equal);
   }

@@ -51,6 +51,7 @@ class PagedCollection final : public ChangingCollection {
   void WalkPages(uint64_t first, uint64_t count, const Each& each);
 
   std::optional<Item> Find(std::string_view name) override;
+  void ForEachHidden(std::string_view name, const Each& each) override;
   std::optional<uint64_t> RankOf(std::string_view name) override;
   void Put(const Item& item) override;
   bool Remove(std::string_view name) override;

@@ -44,7 +44,9 @@ void SpliceFields(auto& io, auto& splices) {
 }
 
 void PutChange(const Change& change, MessageWriter& out) {
-  out.U8(change.kind()).Varint(change.expire_at()).Bits(change.is_sparse(), change.vanishes());
+  out.U8(change.kind())
+      .Varint(change.expire_at())
+      .Bits(change.is_sparse(), change.vanishes(), change.type() == Type::kBloom);
   switch (change.kind()) {
     using enum Change::Kind;
     case kPut: return void(out.Bytes(change.bytes()));
@@ -65,8 +67,10 @@ Change TakeChange(MessageReader& in) {
   ExpireAt expire_at = kNoExpiry;
   bool is_sparse = false;
   bool vanishes = false;
+  bool is_filter = false;
   ExpiryField(in.U8(kind), expire_at);
-  in.Bits(is_sparse, vanishes);
+  in.Bits(is_sparse, vanishes, is_filter);
+  const Type type = is_filter ? Type::kBloom : Type::kString;
   switch (kind) {
     using enum Change::Kind;
     case kNone: return {};
@@ -76,7 +80,7 @@ Change TakeChange(MessageReader& in) {
       std::string_view bytes;
       in.Bytes(bytes);
       return is_sparse ? Change::PutSparse(std::string(bytes), expire_at)
-                       : Change::Put(bytes, expire_at);
+                       : Change::Put(bytes, expire_at, type);
     }
     case kAdd: {
       int64_t delta = 0;
@@ -94,7 +98,7 @@ Change TakeChange(MessageReader& in) {
       if (!in.ok()) return {};
       Splices splices;
       for (const storage::Splice& splice : list) splices.Write(splice.offset, splice.bytes);
-      return Change::Splice(std::move(splices), expire_at);
+      return Change::Splice(std::move(splices), expire_at, type);
     }
   }
   in.Require(false);
