@@ -11,7 +11,7 @@ DOCKER_IMAGE ?= cartwheel
 
 BUILD_PACKAGES := g++ cmake ninja-build pkg-config ccache libuv1-dev liblmdb-dev libxxhash-dev \
   libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev libroaring-dev libssl-dev \
-  libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev
+  libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev libre2-dev
 RUN_PACKAGES := redis-tools
 TEST_PACKAGES := openssl iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools python3-redis libfaketime
 CLANG_PACKAGES := clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev llvm-19
@@ -33,7 +33,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
   docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak soak-outage \
   loss upgrade-test watch-test package-test docker-test docker-upgrade-test kubernetes-test bench bench-applications \
   bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction \
-  bench-migration bench-regions bench-dynamo bench-census bench-backup backup-test
+  bench-migration bench-regions bench-dynamo bench-census bench-backup bench-json backup-test
 
 help:
 	@sed -nE 's/^##@ (.*)/\n\1/p; s/^bench-([a-z]+):.*## /    WHAT=\1\t/p; s/^([a-z-]+):.*## /  \1\t/p' Makefile | \
@@ -352,6 +352,10 @@ bench-migration: server ## a million keys from a Redis under load into three nod
 bench-backup: server ## a full backup and a restore of a million keys, and the p99 of clients meanwhile
 	@.ci/install-packages redis-tools python3-redis
 	@/usr/bin/python3 -B tests/bench/backup.py $(BENCH)
+
+bench-json: server ## CPU for JSON documents and Bloom filters beside hashes and bitmaps
+	@.ci/install-packages python3-redis
+	@/usr/bin/python3 -B tests/bench/json_and_bloom.py $(BENCH)
 
 bench-regions: server ## two regions over a long link: latency, a cut, a thin link, a lost region; takes root
 	@.ci/install-packages iproute2 python3-redis

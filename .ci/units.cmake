@@ -15,7 +15,7 @@ set(UNIT_STARTS
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
   server/core/bl server/core/i server/core/room server/core/sp
-  server/ops/l server/ops/stream
+  server/ops/json server/ops/k server/ops/so server/ops/stream
   server/shell/uv_p
   server/transfer/n
   tests/server/core/i tests/server/core/p
@@ -23,6 +23,7 @@ set(UNIT_STARTS
   tests/sim/i tests/sim/n
   tests/storage/l)
 set(SOURCES_ALONE
+  server/text/boost_json.cc
   server/watch/http.cc  # Beast is slow to compile
   storage/checksum.cc)  # its macros
 

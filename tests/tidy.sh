@@ -43,7 +43,7 @@ RULES
 rooms() {
   cat <<'ROOMS'
 cluster base record ring team wire replica members repair decision coordinator
-server text script config tls stats ops table acl client execute peers calls spanning tags moment transfer backup core commands watch shell
+server text json script config tls stats ops table acl client execute peers calls spanning tags moment transfer backup core commands watch shell
 ROOMS
 }
 

@@ -14,10 +14,7 @@ constexpr std::string_view kUnknownInRule = "Unknown command or category name in
 
 // Rules that were written for Redis stay valid, though they have no effect on such a command.
 bool IsOnlyInRedis(std::string_view name) {
-  constexpr std::string_view kModules[] = {"bf.",   "cf.",      "cms.",  "ft.",
-                                           "json.", "tdigest.", "topk.", "ts."};
-  if (std::ranges::any_of(kModules,
-                          [name](std::string_view each) { return name.starts_with(each); }))
+  if (!MissingModuleOf(name).empty() || name.starts_with("json.") || name.starts_with("bf."))
     return true;
   return std::ranges::any_of(MissingCommands(), [name](const MissingCommand& missing) {
     return missing.name == name || missing.name == name.substr(0, name.find('|'));
@@ -25,8 +22,8 @@ bool IsOnlyInRedis(std::string_view name) {
 }
 
 bool IsCategoryOnlyInRedis(std::string_view name) {
-  constexpr std::string_view kNames[] = {"array",  "bloom",   "cms",        "cuckoo", "json",
-                                         "search", "tdigest", "timeseries", "topk"};
+  constexpr std::string_view kNames[] = {"array",   "cms",        "cuckoo", "search",
+                                         "tdigest", "timeseries", "topk"};
   return std::ranges::count(kNames, name) > 0;
 }
 

@@ -330,7 +330,7 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   PendingCall& call = *session.replies.CallOf(place.reply);
   std::vector<std::string_view> each_key_once;
   if (command.gather == Gather::kElements) {
-    call.places = WithoutRepeatedKeys(args, each_key_once);
+    call.places = WithoutRepeatedKeys(args, ArgsBehindKeys(command, args), each_key_once);
     if (!each_key_once.empty()) args = each_key_once;
   }
   KeyIndexesOf(command, args, key_indexes_);

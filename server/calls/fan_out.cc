@@ -38,7 +38,9 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
   std::vector<size_t> part_of_key;
   part_of_key.reserve(args.size() / step);
   boost::container::small_vector<Part, 8> parts;
-  for (Args rest = args.subspan(1); rest.size() >= step; rest = rest.subspan(step)) {
+  const Args behind = ArgsBehindKeys(command, args);
+  for (Args rest = args.subspan(1); rest.size() >= step + behind.size();
+       rest = rest.subspan(step)) {
     const cluster::NodeId node =
         router_.CoordinatorOf(command, ordering, {options.database, rest[0]}, options.levels);
     auto part = joins_keys ? std::ranges::find(parts, node, &Part::node) : parts.end();
@@ -52,6 +54,7 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
   };
   gatherers_[id] = {place, std::move(combiner), {std::vector<Reply>(parts.size()), parts.size()}};
   for (size_t i = 0; i < parts.size(); ++i) {
+    for (const std::string_view word : behind) parts[i].args.push_back(word);
     router_.BeginAt(parts[i].node, ForGatherer{id, i}, command,
                     {parts[i].args.data(), parts[i].args.size()}, options, now);
   }

@@ -11,10 +11,12 @@ namespace cartwheel::server {
 std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Args args) {
   const auto step = static_cast<size_t>(command.keys.step);
   std::vector<std::vector<std::string_view>> parts;
-  for (size_t at = 1; at + step <= args.size(); at += step) {
+  const Args behind = ArgsBehindKeys(command, args);
+  for (size_t at = 1; at + step + behind.size() <= args.size(); at += step) {
     auto& part = parts.emplace_back();
     part.push_back(args[0]);
     for (size_t i = 0; i < step; ++i) part.push_back(args[at + i]);
+    part.insert(part.end(), behind.begin(), behind.end());
   }
   return parts;
 }

@@ -9,6 +9,7 @@
 #include "resp/reply_values.h"
 #include "server/ops/collections.h"
 #include "server/peers/cluster_errors.h"
+#include "server/text/text.h"
 
 namespace cartwheel::server {
 namespace {
@@ -97,8 +98,9 @@ KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const Reply> replies) {
   auto reply = replies.begin();
   for (auto& [key, agreed] : page_) {
     if (agreed) continue;
-    agreed = request_.type.empty() ? reply->summary.integer == 1
-                                   : resp::ReplyValues(reply->bytes).TakeText() == request_.type;
+    agreed = request_.type.empty()
+                 ? reply->summary.integer == 1
+                 : EqualsIgnoreCase(resp::ReplyValues(reply->bytes).TakeText(), request_.type);
     ++reply;
   }
   std::erase_if(page_, [](const auto& key) { return !key.agreed; });

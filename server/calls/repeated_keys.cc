@@ -7,8 +7,9 @@
 
 namespace cartwheel::server {
 
-std::vector<size_t> WithoutRepeatedKeys(Args mget, std::vector<std::string_view>& once) {
-  const Args keys = mget.subspan(1);
+std::vector<size_t> WithoutRepeatedKeys(Args mget, Args behind_keys,
+                                        std::vector<std::string_view>& once) {
+  const Args keys = mget.subspan(1, mget.size() - 1 - behind_keys.size());
   once.assign(keys.begin(), keys.end());
   std::ranges::sort(once);
   const auto [end, last] = std::ranges::unique(once);
@@ -22,6 +23,7 @@ std::vector<size_t> WithoutRepeatedKeys(Args mget, std::vector<std::string_view>
   for (const std::string_view key : keys)
     places.push_back(static_cast<size_t>(std::ranges::lower_bound(once, key) - once.begin()));
   once.insert(once.begin(), mget[0]);
+  once.insert(once.end(), behind_keys.begin(), behind_keys.end());
   return places;
 }
 

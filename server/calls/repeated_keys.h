@@ -18,7 +18,8 @@ namespace cartwheel::server {
 // Fills `once` with an MGET that names each key of `mget` only once. Returns, for each key of
 // `mget`, the index of that key among the keys of `once`. If no key is repeated, both `once` and
 // the result are empty.
-std::vector<size_t> WithoutRepeatedKeys(Args mget, std::vector<std::string_view>& once);
+std::vector<size_t> WithoutRepeatedKeys(Args mget, Args behind_keys,
+                                        std::vector<std::string_view>& once);
 
 // Turns the reply to the MGET that WithoutRepeatedKeys has made into the reply to the client's
 // MGET. `places` is the result of WithoutRepeatedKeys. `reply` must not be an error.

@@ -7,6 +7,7 @@
 #include "cluster/replica/replica.h"
 #include "server/calls/calls.h"
 #include "server/client/clients.h"
+#include "server/commands/modules.h"
 #include "server/config/config.h"
 #include "server/core/audience.h"
 #include "server/core/exporter.h"
@@ -161,7 +162,19 @@ void Role(CommandContext& context, Transfers& transfers, Sentinel& sentinel) {
 }
 
 void ModuleList(CommandContext& context) {
-  context.reply.Array(0);
+  resp::ReplyWriter& reply = context.reply;
+  reply.Array(std::size(kBuiltInModules));
+  for (const BuiltInModule& each : kBuiltInModules) {
+    reply.Map(4);
+    reply.Bulk("name");
+    reply.Bulk(each.name);
+    reply.Bulk("ver");
+    reply.Integer(BuiltInModule::kVersion);
+    reply.Bulk("path");
+    reply.Bulk("");
+    reply.Bulk("args");
+    reply.Array(0);
+  }
 }
 
 void Wait(CommandContext& context, Calls& calls) {

@@ -3,6 +3,7 @@
 
 #include "server/client/session.h"
 #include "server/commands/command_reply.h"
+#include "server/commands/modules.h"
 #include "server/commands/named_again.h"
 #include "server/peers/member.h"
 #include "server/table/command_names.h"
@@ -118,7 +119,10 @@ void CommandList(CommandContext& context) {
   if (args.size() != 3 || !EqualsIgnoreCase(args[0], "filterby")) return reply.Error(kSyntaxError);
 
   if (EqualsIgnoreCase(args[1], "module")) {
-    reply.Array(0);  // there are no modules
+    const auto* const named = std::ranges::find(kBuiltInModules, args[2], &BuiltInModule::name);
+    WriteNamesWhere(reply, [named](const Command& command) {
+      return named != std::end(kBuiltInModules) && (command.acl & named->commands) != 0;
+    });
   } else if (EqualsIgnoreCase(args[1], "aclcat")) {
     uint32_t category = AclCategoryByName(args[2]);
     WriteNamesWhere(reply, [category](const Command& command) {

@@ -10,8 +10,10 @@
 
 #include <fmt/format.h>
 
+#include "cluster/record/block_record.h"
 #include "cluster/record/hyperloglog.h"
 #include "cluster/record/string_bytes.h"
+#include "cluster/replica/database_walk.h"
 #include "cluster/replica/replica.h"
 #include "server/client/clients.h"
 #include "server/config/config.h"
@@ -19,6 +21,7 @@
 #include "server/core/saves.h"
 #include "server/core/transfers.h"
 #include "server/execute/stored_items.h"
+#include "server/json/json_printer.h"
 #include "server/ops/encodings.h"
 #include "server/peers/member.h"
 #include "server/script/sha1.h"
@@ -67,6 +70,8 @@ void DebugObject(CommandContext& context, const Config& config, cluster::Replica
 
 // Equal for values that clients cannot tell apart, however they were written.
 std::string DigestOfValue(const cluster::Value& value, cluster::Collection& items) {
+  if (JsonDocument document(items); value.type == cluster::Type::kJson)
+    return Sha1Hex("json " + JsonOfNode(document, document.Root()));
   std::vector<std::string> parts;
   items.ForEach([&parts](const cluster::Item& item) {
     parts.push_back(fmt::format("{} {} {} {}{}", item.score, item.name.size(), item.value.size(),
@@ -78,28 +83,52 @@ std::string DigestOfValue(const cluster::Value& value, cluster::Collection& item
   return Sha1Hex(all);
 }
 
+constexpr std::string_view kDigestOfNothing = "0000000000000000000000000000000000000000";
+
+std::expected<std::string, std::string> DigestOfKey(cluster::Replica& replica,
+                                                    const cluster::KeyRef& ref, Now now) {
+  replica.page_work().FinishSweep(ref);
+  cluster::Loaded loaded;
+  const auto value = replica.Load(ref, now.unix_ms(), loaded);
+  if (!value) return std::unexpected(DamagedRecord(ref, value.error()));
+  return *value ? DigestOfValue(**value, *OpenItems(replica, loaded, (*value)->type))
+                : std::string(kDigestOfNothing);
+}
+
 void DebugDigestValue(CommandContext& context, cluster::Replica& replica, const Member& member) {
-  constexpr size_t kDigits = 40;
   context.reply.Array(context.args.size() - 2);
   for (const std::string_view key : context.args.subspan(2)) {
     const std::string name = member.tagging().StoredNameOf({context.session.database, key});
-    const cluster::KeyRef ref{context.session.database, name};
-    replica.page_work().FinishSweep(ref);
-    cluster::Loaded loaded;
-    const auto value = replica.Load(ref, context.now.unix_ms(), loaded);
-    if (!value) {
-      context.reply.Error(DamagedRecord(ref, value.error()));
-      continue;
-    }
-    context.reply.SimpleString(
-        *value ? DigestOfValue(**value, *OpenItems(replica, loaded, (*value)->type))
-               : std::string(kDigits, '0'));
+    const auto digest = DigestOfKey(replica, {context.session.database, name}, context.now);
+    digest ? context.reply.SimpleString(*digest) : context.reply.Error(digest.error());
   }
+}
+
+// The keys are listed first, since the end of a sweep would end the walk.
+void DebugDigest(CommandContext& context, cluster::Replica& replica) {
+  std::string all(kDigestOfNothing);
+  for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
+    std::vector<std::string> keys;
+    {
+      cluster::DatabaseWalk walk(replica.engine(), database, cluster::DatabaseWalk::kUnbounded);
+      for (walk.Seek(0); walk.AtKey(); walk.Next()) keys.emplace_back(walk.key());
+    }
+    for (const std::string& key : keys) {
+      const auto digest = DigestOfKey(replica, {database, key}, context.now);
+      if (!digest) return context.reply.Error(digest.error());
+      if (*digest != kDigestOfNothing && !cluster::IsBlockRecord(key))
+        all = Sha1Hex(fmt::format("{}{}{} {}", all, *digest, database, key));
+    }
+  }
+  context.reply.SimpleString(all);
 }
 
 // Records have the same bytes in memory and on disk, so there is nothing to load again.
 void DebugReload(CommandContext& context, const Config& config, Saves& saves,
                  Transfers& transfers) {
+  if (context.args.size() > 2)
+    return EqualsIgnoreCase(context.args[2], "nosave") ? context.reply.Ok()
+                                                       : ReplyTooManyArguments(context);
   if (!context.session.exec.is_running) return Save(context, config, saves, transfers);
   context.reply.Error("ERR Command not allowed inside a transaction");
 }
@@ -121,12 +150,15 @@ struct DebugTool {
   std::string_view help;
 };
 constexpr auto kDebugTools = std::to_array<DebugTool>({
+    {"digest", 0, 0, With<DebugDigest>,
+     "DIGEST: one digest of all keys and values of this node, which serves no client meanwhile."},
     {"digest-value", 0, SIZE_MAX, With<DebugDigestValue>,
      "DIGEST-VALUE <key> [<key> ...]: a digest of each value. It is not the digest of Redis."},
     {"object", 1, 1, With<DebugObject>, "OBJECT <key>: the encoding, and the bytes of the record."},
     {"quicklist-packed-threshold", 1, 1, With<DebugDoNothing>,
      "QUICKLIST-PACKED-THRESHOLD <size>: no effect, as lists are no quicklists here."},
-    {"reload", 0, 0, With<DebugReload>, "RELOAD: the same as SAVE."},
+    {"reload", 0, 1, With<DebugReload>,
+     "RELOAD [NOSAVE]: the same as SAVE. NOSAVE does nothing, as the log has each write."},
     {"set-active-expire", 1, 1, With<DebugSetActiveExpire>,
      "SET-ACTIVE-EXPIRE <0|1>: whether expired keys are removed. They are hidden in any case."},
     {"sleep", 1, 1, With<DebugSleep>, "SLEEP <seconds>: serves no client for so long."},

@@ -14,6 +14,7 @@
 #include "server/client/telemetry.h"
 #include "server/commands/info_keyspace.h"
 #include "server/commands/info_persistence.h"
+#include "server/commands/modules.h"
 #include "server/config/config.h"
 #include "server/core/block_runner.h"
 #include "server/core/oversight.h"
@@ -272,6 +273,10 @@ void AddCpu(InfoContext& info) {
 
 void AddModules(InfoContext& info) {
   info.text.Section("Modules");
+  for (const BuiltInModule& each : kBuiltInModules)
+    info.text.Add("module",
+                  fmt::format("name={},ver={},api=1,filters=0,usedby=[],using=[],options=[]",
+                              each.name, BuiltInModule::kVersion));
 }
 
 void AddCommandStats(InfoContext& info) {

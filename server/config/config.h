@@ -188,6 +188,12 @@ struct Config {
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;
   uint64_t hll_sparse_max_bytes = 3000;
+  uint64_t json_max_document_size = 64UL << 20;
+  int json_max_path_limit = 128;
+  bool json_dialect_is_valkey = false;
+  double bf_error_rate = 0.01;
+  uint64_t bf_initial_size = 100;
+  uint64_t bf_expansion_factor = 2;
   uint64_t stream_node_max_entries = 100;
   uint64_t stream_node_max_bytes = 4096;
   uint64_t zset_max_listpack_entries = 128;

@@ -112,6 +112,14 @@ struct Parser {
     return {};
   }
 
+  FieldResult operator()(const FractionField& field) const {
+    const double fraction = ParseDouble(value).value_or(0);
+    if (fraction <= 0 || fraction >= 1)
+      return IllFormed("argument must be a number between 0 and 1");
+    config.*field.member = fraction;
+    return {};
+  }
+
   FieldResult operator()(const PermissionField& field) const {
     constexpr unsigned kMax = 0777;
     unsigned parsed = 0;
@@ -293,6 +301,9 @@ struct Formatter {
   std::string operator()(const MemoryField& field) const {
     return std::to_string(config.*field.member);
   }
+  std::string operator()(const FractionField& field) const {
+    return fmt::format("{}", config.*field.member);
+  }
   std::string operator()(const PermissionField& field) const {
     return fmt::format("{:o}", config.*field.member);
   }
@@ -353,6 +364,7 @@ struct Describer {
   std::string operator()(const MemoryField& field) const {
     return field.min == 0 ? "a size" : fmt::format("a size, {} or more", field.min);
   }
+  std::string operator()(const FractionField&) const { return "between 0 and 1"; }
   std::string operator()(const PermissionField&) const { return "octal, 0 to 777"; }
   std::string operator()(const TextField& field) const { return DescribeText(field); }
   template <class E>

@@ -36,6 +36,11 @@ struct MemoryField {
   uint64_t max;
 };
 
+// A number above 0 and below 1.
+struct FractionField {
+  double Config::* member;
+};
+
 // Permission bits from 0 to 777, in octal.
 struct PermissionField {
   int Config::* member;
@@ -72,13 +77,15 @@ struct OutputLimitField {};    // client class, hard, soft, soft seconds; other 
 struct EventsField {};         // the letters of event_classes.h
 struct PercentilesField {};    // numbers from 0 to 100
 
-using Field = std::variant<
-    BoolField, NumberField<int>, NumberField<int64_t>, NumberField<uint64_t>, MemoryField,
-    PermissionField, TextField, ChoiceField<LogLevel>, ChoiceField<storage::Durability>,
-    ChoiceField<cluster::AutoCommit>, ChoiceField<EvictionPolicy>, ChoiceField<Supervised>,
-    ChoiceField<Demand>, ChoiceField<RdbFormat>, ChoiceField<bool>, ChoiceField<cluster::RingHash>,
-    FixedField, MaxMemoryField, ClientsMemoryField, AppendOnlyField, BindField, MembersField,
-    AddressesField, SaveField, OutputLimitField, PercentilesField, EventsField>;
+using Field =
+    std::variant<BoolField, NumberField<int>, NumberField<int64_t>, NumberField<uint64_t>,
+                 MemoryField, FractionField, PermissionField, TextField, ChoiceField<LogLevel>,
+                 ChoiceField<storage::Durability>, ChoiceField<cluster::AutoCommit>,
+                 ChoiceField<EvictionPolicy>, ChoiceField<Supervised>, ChoiceField<Demand>,
+                 ChoiceField<RdbFormat>, ChoiceField<bool>, ChoiceField<cluster::RingHash>,
+                 FixedField, MaxMemoryField, ClientsMemoryField, AppendOnlyField, BindField,
+                 MembersField, AddressesField, SaveField, OutputLimitField, PercentilesField,
+                 EventsField>;
 
 inline constexpr size_t kMaxBindAddresses = 16;  // Redis's limit
 

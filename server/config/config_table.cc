@@ -11,6 +11,7 @@
 #include "cluster/base/levels.h"
 #include "cluster/ring/ring.h"
 #include "server/config/eviction_policies.h"
+#include "server/json/json_rules.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -66,6 +67,9 @@ constexpr std::array<std::pair<std::string_view, RdbFormat>, 3> kRdbFormats = {
 
 constexpr std::array<std::pair<std::string_view, bool>, 2> kChannelDefaults = {
     {{"allchannels", true}, {"resetchannels", false}}};
+
+constexpr std::array<std::pair<std::string_view, bool>, 2> kJsonDialects = {
+    {{"redis", false}, {"valkey", true}}};
 
 constexpr Option kOptions[] = {
     {"port", kNetwork, kAtStart, Int{&Config::port, 0, 65535},
@@ -268,6 +272,22 @@ constexpr Option kOptions[] = {
     {"hll-sparse-max-bytes", kStorage, kAnyTime,
      MemoryField{&Config::hll_sparse_max_bytes, 0, kMaxSize},
      "A HyperLogLog that outgrows this becomes dense, which takes 12 KB and is faster to change."},
+    {"json.dialect", kStorage, kAnyTime,
+     ChoiceField<bool>{&Config::json_dialect_is_valkey, kJsonDialects},
+     "Whose replies the JSON commands give where those of Redis and Valkey differ."},
+    {"json.max-document-size", kStorage, kAnyTime,
+     MemoryField{&Config::json_max_document_size, 0, JsonRules().most_bytes},
+     "No JSON command lets a document grow beyond this, as it is stored; 0 for the most."},
+    {"json.max-path-limit", kStorage, kAnyTime,
+     NumberField<int>{&Config::json_max_path_limit, 0, JsonRules::kDeepest},
+     "No JSON command gives a document more levels."},
+    {"bf-error-rate", kStorage, kAnyTime, FractionField{&Config::bf_error_rate},
+     "The error rate of a Bloom filter that BF.ADD creates."},
+    {"bf-initial-size", kStorage, kAnyTime, UInt64{&Config::bf_initial_size, 1, 1 << 30},
+     "The capacity of a Bloom filter that BF.ADD creates."},
+    {"bf-expansion-factor", kStorage, kAnyTime, UInt64{&Config::bf_expansion_factor, 0, 32768},
+     "Each layer of a new Bloom filter holds so many times the items of the one before; 0 for one "
+     "layer."},
     {"stream-node-max-entries", kStorage, kAnyTime,
      UInt64{&Config::stream_node_max_entries, 0, kMaxInt64},
      "XADD and XTRIM with ~ remove so many entries at a time; 0 for no limit."},

@@ -18,7 +18,7 @@ enum EventClass : uint32_t {
   kExpiredEvents = 1U << 6,
   kEvictedEvents = 1U << 7,
   kStreamEvents = 1U << 8,
-  kModuleEvents = 1U << 9,  // there are none
+  kModuleEvents = 1U << 9,  // of JSON and Bloom filters
   kNewKeyEvents = 1U << 10,
   kOverwrittenEvents = 1U << 11,
   kTypeChangedEvents = 1U << 12,

@@ -218,7 +218,8 @@ constexpr RefusedOption kRefused[] = {
     {"sentinel", std::nullopt,
      "this is a file of Redis Sentinel, and each node answers Sentinel's clients by itself; give "
      "them the nodes' addresses, and put the primary's name into sentinel-master-names"},
-    {"loadmodule", std::nullopt, "there are no modules"},
+    {"loadmodule", std::nullopt,
+     "JSON and Bloom filters are built in, and no other modules can be loaded"},
     {"include", std::nullopt, "only a configuration file includes others"},
     {"active-replica", "no", kNoReplication},
     {"multi-master", "no", kNoReplication},

@@ -40,6 +40,9 @@ std::string WrongArity(const Command& command) {
 }
 
 std::string UnknownCommand(Args args) {
+  const std::string name(ShownInError(args[0], kShownArgumentBytes));
+  if (const std::string_view missing = MissingModuleOf(ToLower(name)); !missing.empty())
+    return "ERR unknown command '" + name + "', as Cartwheel has no " + std::string(missing);
   std::string shown;
   for (std::string_view arg : args.subspan(1)) {
     if (shown.size() >= kShownArgumentBytes) break;
@@ -48,8 +51,7 @@ std::string UnknownCommand(Args args) {
     shown += ShownInError(arg, room);
     shown += "' ";
   }
-  return "ERR unknown command '" + std::string(ShownInError(args[0], kShownArgumentBytes)) +
-         "', with args beginning with: " + shown;
+  return "ERR unknown command '" + name + "', with args beginning with: " + shown;
 }
 
 std::string UnknownSubcommand(Args args) {

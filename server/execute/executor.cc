@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/base/rendezvous.h"
+#include "cluster/members/peer_status.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/string_bytes.h"
@@ -76,7 +77,8 @@ std::expected<void, std::string> Executor::Parse(const Command& command, Args ar
                               {.databases = config_.databases,
                                .max_string_bytes = config_.proto_max_bulk_len,
                                .hll_sparse_max_bytes = config_.hll_sparse_max_bytes,
-                               .identities = &identities_},
+                               .identities = &identities_,
+                               .config = &config_},
                               request);
   // COPY and MOVE may lead to a database with other rules.
   if (request.keys.size() == 2 && request.keys[1].database != database && !tagging_->empty())
@@ -256,7 +258,8 @@ bool Executor::DecideOnContainer(const Pass& pass) {
   if (std::holds_alternative<DynVersionOp>(request.operation) &&
       !replica_.page_work().Finish(large, cluster::Needs::kDigest))
     return fail(cluster::ContainerFault::kMalformed);
-  InPages pages{.digest = large.digest};
+  cluster::PagedCollection all(replica_.pages(), replica_.page_work(), large);
+  InPages pages{.digest = large.digest, .all = &all};
   for (size_t i = 0; i < pages.items.size(); ++i)
     pages.items[i] = large.directory.ItemsOf(cluster::kCollectionTypes[i]);
   if (const auto* const get = std::get_if<DynGetOp>(&request.operation);
@@ -376,7 +379,7 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
                              const KeyView::Found& found, KeyView* view, cluster::Type absent_is) {
   const std::optional<cluster::Value>& value = values_.back();
   const cluster::Loaded* const stored = found.stored;
-  const bool may_have_pages = value && value->type != cluster::Type::kString &&
+  const bool may_have_pages = value && cluster::IsCollection(value->type) &&
                               (stored == nullptr || stored->container().paging);
   if (may_have_pages && view == nullptr) {
     return collections_.push_back(
@@ -408,7 +411,7 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
 void Executor::AddSmall(const cluster::Container* container, cluster::Type absent_is,
                         uint64_t next_number) {
   const std::optional<cluster::Value>& value = values_.back();
-  const bool is_collection = value && value->type != cluster::Type::kString;
+  const bool is_collection = value && cluster::IsCollection(value->type);
   collections_.push_back(
       &small_.emplace_back(is_collection ? container : nullptr, value ? value->type : absent_is,
                            cluster::SmallCollection::Options{.counts = !replica_.is_alone(),
@@ -455,7 +458,8 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .container = container,
               .pages = pages,
               .identities = &identities_,
-              .estimates = &estimates_},
+              .estimates = &estimates_,
+              .has_release_03 = peers_ != nullptr && peers_->has_release_03()},
       out);
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)

@@ -88,7 +88,7 @@ std::optional<cluster::Value> KeyView::ShowUncopiedString(const cluster::KeyRef&
     value->unstored = &change.splices();
     value->written_at_ms = now_ms;
   }
-  if (!value || value->type != cluster::Type::kString) return std::nullopt;
+  if (!value || cluster::IsCollection(value->type)) return std::nullopt;
   value->expire_at = change.expire_at();
   return value;
 }
@@ -171,7 +171,7 @@ void KeyView::CopyStored(const cluster::Value& value, const cluster::Loaded& sto
   entry.bytes = value.bytes;
   entry.value = value;
   entry.value->bytes = entry.bytes;
-  if (value.type == cluster::Type::kString) return;
+  if (!cluster::IsCollection(value.type)) return;
   if (cluster::LargeCollection* const large = replica_.LargeOf(stored)) {
     entry.paged = std::make_unique<cluster::PagedCollection>(replica_.pages(), replica_.page_work(),
                                                              *large, /*lasts=*/true);

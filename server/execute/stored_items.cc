@@ -13,7 +13,7 @@ void ConfigurePages(const Config& config, cluster::Replica& store) {
 }
 
 uint64_t CountItems(cluster::Replica& store, const cluster::Loaded& loaded, cluster::Type type) {
-  if (type == cluster::Type::kString) return 0;
+  if (!cluster::IsCollection(type)) return 0;
   const cluster::LargeCollection* const large = store.LargeOf(loaded);
   return large != nullptr ? large->directory.ItemsOf(type) : OpenItems(store, loaded, type)->size();
 }
@@ -21,7 +21,7 @@ uint64_t CountItems(cluster::Replica& store, const cluster::Loaded& loaded, clus
 std::unique_ptr<cluster::ChangingCollection> OpenItems(cluster::Replica& store,
                                                        const cluster::Loaded& loaded,
                                                        cluster::Type type) {
-  if (type != cluster::Type::kString && loaded.container().paging) {
+  if (cluster::IsCollection(type) && loaded.container().paging) {
     return std::make_unique<cluster::PagedCollection>(store.pages(), store.page_work(),
                                                       *store.LargeOf(loaded));
   }
@@ -40,7 +40,7 @@ std::unique_ptr<cluster::ChangingCollection> LoadItems(cluster::Replica& store,
     store.page_work().FinishSweep(ref);
     value = store.Load(ref, now_ms, loaded, cluster::Items::kMayStayPacked);
   }
-  if (!value || !*value || (*value)->type == cluster::Type::kString) return nullptr;
+  if (!value || !*value || !cluster::IsCollection((*value)->type)) return nullptr;
   return OpenItems(store, loaded, (*value)->type);
 }
 

@@ -5,6 +5,7 @@
 #include "cluster/coordinator/node.h"
 #include "server/calls/cluster_calls.h"
 #include "server/moment/piece_maker.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -205,6 +206,7 @@ bool Moments::AreCoordinatorsHeld(const Share& share) const {
 cluster::PartitionSet Moments::WithOutcomes() const {
   const cluster::BlockRecords& records = replica_.block_records();
   cluster::PartitionSet partitions;
+  if (IsPlanted(Mutation::kFreezesUnsettled)) return partitions;
   for (const auto& [name, record] : records.all()) {
     if (record.name.kind == cluster::BlockRecordName::Kind::kOutcome &&
         records.IsInScope(record.name.scope))

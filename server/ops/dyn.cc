@@ -104,6 +104,16 @@ void ReplyCollection(cluster::Type type, const OpInput& in, OpOutput& out) {
   out.siblings_shown = 1;
 }
 
+// A path names the item of a document.
+std::vector<cluster::Version> SiblingsIn(cluster::Type type, std::string_view item,
+                                         const OpInput& in, std::deque<std::string>& texts) {
+  if (type != cluster::Type::kJson)
+    return cluster::SiblingsOfItem(in.pages != nullptr ? in.pages->page : *in.container, item,
+                                   in.now_ms, texts);
+  cluster::SmallCollection small(in.container, type, {});
+  return JsonSiblingsAt(in.pages != nullptr ? *in.pages->all : small, item, texts);
+}
+
 // Would there be too many siblings, or too much of them for one record?
 std::optional<std::string> TooManySiblings(const cluster::Container& container,
                                            const cluster::ValuesStored& after,
@@ -191,13 +201,12 @@ ParseResult ParseDynDel(Args args, const ParseContext& context, OperationRequest
 void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out) {
   std::string text;
   const auto shown = cluster::ShownValue(*in.container, in.now_ms, text);
-  const bool is_collection = shown && shown->type != cluster::Type::kString;
+  const bool is_collection = shown && cluster::IsCollection(shown->type);
   if (is_collection && !op.item) return ReplyCollection(shown->type, in, out);
   if (!is_collection && op.item && shown) return out.ReplyWrongType();
   std::deque<std::string> texts;
-  const cluster::Container& items = in.pages != nullptr ? in.pages->page : *in.container;
-  const auto siblings = op.item ? cluster::SiblingsOfItem(items, *op.item, in.now_ms, texts)
-                                : cluster::SiblingsOf(*in.container, in.now_ms, text);
+  const auto siblings = op.item && shown ? SiblingsIn(shown->type, *op.item, in, texts)
+                                         : cluster::SiblingsOf(*in.container, in.now_ms, text);
   const std::string seen = ContextText(in.keys[0], cluster::SeenOf(*in.container), *in.identities);
   if (out.reply.protocol() == resp::Protocol::kResp2) {
     out.reply.Array(2);

@@ -58,6 +58,7 @@ std::string_view NameOf(Encoding encoding) {
 std::string_view NameOfEncoding(const cluster::Value& value, cluster::Collection* collection,
                                 const EncodingLimits& limits) {
   if (value.type == cluster::Type::kString) return EncodingOfString(value);
+  if (value.type >= cluster::Type::kJson) return "raw";
   return NameOf(EncodingOf(*collection, limits));
 }
 
@@ -69,6 +70,8 @@ std::string_view NameOf(cluster::Type type) {
     case cluster::Type::kSortedSet: return "zset";
     case cluster::Type::kHash: return "hash";
     case cluster::Type::kStream: return "stream";
+    case cluster::Type::kJson: return "ReJSON-RL";
+    case cluster::Type::kBloom: return "MBbloom--";
     case cluster::Type::kExpiry: break;
   }
   return "none";

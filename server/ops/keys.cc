@@ -12,6 +12,7 @@
 #include "cluster/record/string_bytes.h"
 #include "server/ops/encodings.h"
 #include "server/ops/expiry.h"
+#include "server/ops/rdb_objects.h"
 #include "server/ops/redis_dump.h"
 #include "server/ops/stream_producers.h"
 #include "server/text/errors.h"
@@ -35,7 +36,7 @@ std::optional<int64_t> AbsoluteMs(int64_t base_ms, int64_t time, bool seconds) {
 // The bytes of a key are copied: the store may move them once the first of the changes is made.
 Change CopyOf(const OpInput& in, size_t key) {
   const Value& value = *in.values[key];
-  if (value.type == cluster::Type::kString) return cluster::AsPut(value);
+  if (!cluster::IsCollection(value.type)) return cluster::AsPut(value);
   auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
   copy.puts.reserve(in.collections[key]->size());
   in.collections[key]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
@@ -43,7 +44,7 @@ Change CopyOf(const OpInput& in, size_t key) {
 }
 
 void CopyFirstToSecond(const OpInput& in, OpOutput& out) {
-  out.copy_follows = in.copies_in_slices && in.values[0]->type != cluster::Type::kString;
+  out.copy_follows = in.copies_in_slices && cluster::IsCollection(in.values[0]->type);
   if (!out.copy_follows) out.changes[1] = CopyOf(in, 0);
 }
 
@@ -54,7 +55,7 @@ uint64_t BytesOfCopy(const OpInput& in, size_t key, uint64_t most) {
   uint64_t bytes = in.keys[key].key.size();
   if (!in.values[key]) return bytes;
   // The zeros of a sparse string count, because its copy has them while a member may be of 0.3.
-  if (const Value& value = *in.values[key]; value.type == cluster::Type::kString)
+  if (const Value& value = *in.values[key]; !cluster::IsCollection(value.type))
     return bytes + cluster::LengthOf(value);
   cluster::Collection& items = *in.collections[key];
   for (uint64_t first = 0; first < items.size() && bytes <= most; first += kItemsAtOnce) {
@@ -69,6 +70,8 @@ Change PutRestored(RestoredValue value, cluster::ExpireAt expire_at) {
   if (auto* const text = std::get_if<std::string>(&value)) {
     return Change::PutOwned(std::move(*text), expire_at);
   }
+  if (auto* const filter = std::get_if<RestoredFilter>(&value))
+    return Change::PutOwned(std::move(filter->bytes), expire_at, cluster::Type::kBloom);
   auto collection = std::get<cluster::ElementsChange>(std::move(value));
   collection.expire_at = expire_at;
   return Change::Elements(std::move(collection));
@@ -219,7 +222,7 @@ void Apply(const MemoryUsageOp&, const OpInput& in, OpOutput& out) {
   if (const auto stored =
           in.collections.empty() ? std::nullopt : in.collections[0]->stored_bytes()) {
     record += *stored;
-  } else if (in.values[0]->type != cluster::Type::kString) {
+  } else if (cluster::IsCollection(in.values[0]->type)) {
     constexpr size_t kBesideAnItem = 3;  // lengths, and the number of its write
     cluster::Collection& collection = *in.collections[0];
     collection.ForEach([&](const cluster::Item& item) {
@@ -231,7 +234,7 @@ void Apply(const MemoryUsageOp&, const OpInput& in, OpOutput& out) {
 
 void Apply(const DumpOp& op, const OpInput& in, OpOutput& out) {
   if (!in.values[0]) return out.reply.Null();
-  const bool is_string = in.values[0]->type == cluster::Type::kString;
+  const bool is_string = !cluster::IsCollection(in.values[0]->type);
   cluster::Collection* const collection = is_string ? nullptr : in.collections[0];
   if (op.for_export) {
     const cluster::ExpireAt expire_at = in.values[0]->expire_at;
@@ -246,8 +249,11 @@ void Apply(const RestoreOp& op, const OpInput& in, OpOutput& out) {
     return out.reply.Error("BUSYKEY Target key name already exists.");
   }
   if (!op.ttl_ms) return out.reply.Error(op.ttl_ms.error());
-  auto restored = DecodeRedisDump(op.payload, in.max_string_bytes);
+  auto restored = DecodeRedisDump(op.payload, in.max_string_bytes,
+                                  in.random + static_cast<uint64_t>(in.now_ms));
   if (!restored) return out.reply.Error(restored.error());
+  if (in.has_release_03 && op.payload[0] == static_cast<char>(RdbObject::kModule))
+    return out.reply.Error(kTypeOfRelease04);
   if (auto* const items = std::get_if<cluster::ElementsChange>(&*restored);
       items != nullptr && in.has_release_03)
     DropProducers(*items);

@@ -28,6 +28,9 @@
 
 namespace cartwheel::server {
 
+inline constexpr std::string_view kTypeOfRelease04 =
+    "ERR JSON and Bloom filters need all members to be upgraded from release 0.3";
+
 class EstimateCache;
 
 // How the first key was used, for whoever asks (OBJECT).
@@ -43,6 +46,7 @@ struct InPages {
       items{};  // by cluster::kCollectionTypes
   uint64_t digest = 0;
   cluster::Container page{};  // of the item that it names
+  cluster::Collection* all = nullptr;
 };
 
 struct OpInput {

@@ -34,6 +34,10 @@ Access AccessOf(const XReadOp& op) {
   return op.group ? Access::kUpdate : Access::kRead;
 }
 
+Access AccessOf(const JsonOp& op) {
+  return op.access;
+}
+
 Access AccessOf(const SortOp& op) {
   return op.stores ? Access::kUpdate : Access::kRead;
 }
@@ -74,7 +78,8 @@ bool ReadsStringsInParts(const Operation& operation) {
         } else {
           return kIsOneOf<Op, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, SetBitOp, GetBitOp,
                           BitCountOp, BitPosOp, BitFieldOp, BitOpOp, SetNxOp, MSetNxOp, MSetExOp,
-                          DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp>;
+                          DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp,
+                          BloomAddOp, BloomReadOp, BloomLoadChunkOp>;
         }
       },
       operation);

@@ -11,6 +11,7 @@
 #include "cluster/record/hyperloglog.h"
 #include "cluster/replica/usage_sketch.h"
 #include "server/ops/bits.h"
+#include "server/ops/bloom.h"
 #include "server/ops/bounded_increment.h"
 #include "server/ops/collections.h"
 #include "server/ops/dyn.h"
@@ -18,6 +19,7 @@
 #include "server/ops/geo.h"
 #include "server/ops/hashes.h"
 #include "server/ops/hyperloglogs.h"
+#include "server/ops/json.h"
 #include "server/ops/keys.h"
 #include "server/ops/lists.h"
 #include "server/ops/op.h"
@@ -36,6 +38,8 @@
 
 namespace cartwheel::server {
 
+struct Config;
+
 using Operation = std::variant<
     GetOp, SetOp, SetNxOp, GetDelOp, DelIfOp, DigestOp, GetExOp, MGetOp, MSetOp, MSetNxOp, MSetExOp,
     AppendOp, StrLenOp, GetRangeOp, SetRangeOp, IncrByOp, IncrByFloatOp, IncrExOp, LcsOp, DelOp,
@@ -50,7 +54,8 @@ using Operation = std::variant<
     GeoAddOp, GeoDistOp, GeoPosOp, GeoSearchOp, GeoStoreOp, PfAddOp, PfCountOp, PfMergeOp,
     PfDebugOp, HExpireOp, HTtlOp, HGetExOp, HSetExOp, DeleteExpiredFieldsOp, XAddOp, XTrimOp,
     XLenOp, XRangeOp, XDelOp, XSetIdOp, XCfgSetOp, XIdmpRecordOp, ExtendStreamOp, XReadOp,
-    LastIdsOp, XGroupOp, XAckOp, XPendingOp, XClaimOp, XAutoClaimOp, XInfoOp>;
+    LastIdsOp, XGroupOp, XAckOp, XPendingOp, XClaimOp, XAutoClaimOp, XInfoOp, JsonOp, BloomAddOp,
+    BloomReadOp, BloomLoadChunkOp>;
 
 // An operation on its keys. Borrows from the arguments it was parsed from.
 struct OperationRequest {
@@ -66,6 +71,7 @@ struct ParseContext {
   size_t max_string_bytes = 512UL << 20;
   size_t hll_sparse_max_bytes = cluster::hyperloglog::kDefaultMostSparseBytes;
   const cluster::Identities* identities = nullptr;  // what the contexts of clients are bound to
+  const Config* config = nullptr;                   // for the options of JSON and Bloom filters
 };
 
 // Parses a command's arguments, whose number the command's arity has already been held against.

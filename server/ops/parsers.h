@@ -272,4 +272,24 @@ ParseResult ParseXInfoStream(Args args, const ParseContext& context, OperationRe
 ParseResult ParseXInfoGroups(Args args, const ParseContext& context, OperationRequest& request);
 ParseResult ParseXInfoConsumers(Args args, const ParseContext& context, OperationRequest& request);
 
+// bloom_parse.cc
+ParseResult ParseBfReserve(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseBfInsert(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseBfAdd(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseBfMAdd(Args args, const ParseContext& context, OperationRequest& request);
+ParseResult ParseBfLoadChunk(Args args, const ParseContext& context, OperationRequest& request);
+template <BloomReadOp::Question kQuestion>
+ParseResult ParseBfRead(Args args, const ParseContext&, OperationRequest& request) {
+  request.operation = BloomReadOp{kQuestion, args.subspan(2)};
+  return {};
+}
+
+// json.cc
+ParseResult ParseJsonOp(JsonOp op, size_t most_args, Args args, const ParseContext& context,
+                        OperationRequest& request);
+template <auto kRun, Access kAccess, size_t kMostArgs = SIZE_MAX, size_t kKeyAt = 1>
+ParseResult ParseJson(Args args, const ParseContext& context, OperationRequest& request) {
+  return ParseJsonOp({kRun, kAccess, args.subspan(kKeyAt), {}}, kMostArgs, args, context, request);
+}
+
 }  // namespace cartwheel::server

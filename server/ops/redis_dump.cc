@@ -6,7 +6,9 @@
 
 #include "cluster/base/byte_fields.h"
 #include "server/ops/dumped_collection.h"
+#include "server/ops/dumped_filter.h"
 #include "server/ops/dumped_stream.h"
+#include "server/ops/json_dump.h"
 #include "server/ops/rdb_objects.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/restored_collection.h"
@@ -73,6 +75,11 @@ std::string EncodeRedisDump(const cluster::Value& value, cluster::Collection* co
   if (value.type == cluster::Type::kString) {
     out.push_back(static_cast<char>(RdbObject::kString));
     AppendRdbString(value.bytes, out);
+  } else if (value.type == cluster::Type::kBloom) {
+    AppendDumpedFilter(value.bytes, out);
+  } else if (value.type == cluster::Type::kJson) {
+    BeginDumpedJson(out);
+    AppendDumpedJson(JsonDocument(*collection), out);
   } else {
     AppendDumped(*collection, limits, out);
   }
@@ -81,7 +88,8 @@ std::string EncodeRedisDump(const cluster::Value& value, cluster::Collection* co
 }
 
 std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view payload,
-                                                          size_t max_string_bytes) {
+                                                          size_t max_string_bytes,
+                                                          uint64_t random) {
   const std::optional<CheckedDump> dump = CheckFooter(payload);
   if (!dump) return std::unexpected(std::string(kDumpVersionOrChecksum));
   RdbReader in(dump->content);
@@ -89,9 +97,16 @@ std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view paylo
   if (object == RdbObject::kNeverAssigned || object >= RdbObject::kFirstNoObject) {
     return std::unexpected(std::string(kDumpBadFormat));
   }
+  if (const uint64_t id = object == RdbObject::kModule ? in.Length() : 0; IsKnownModule(id)) {
+    ModuleReader fields(in, id, max_string_bytes);
+    if (id - fields.version() == kJsonModule) return ReadDumpedJson(fields, payload.size(), random);
+    if (auto filter = ReadDumpedFilter(fields)) return RestoredFilter{*std::move(filter)};
+    return std::unexpected(std::string(kDumpBadFormat));
+  }
   if (const auto foreign = ForeignType(object, dump->version)) {
     return std::unexpected(
-        "ERR Only strings, lists, sets, sorted sets, hashes and streams can be restored: "
+        "ERR Only strings, lists, sets, sorted sets, hashes, streams, JSON and Bloom filters can "
+        "be restored: "
         "the payload holds " +
         *foreign);
   }

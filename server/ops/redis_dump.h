@@ -40,14 +40,18 @@ std::string EncodeRedisDump(const cluster::Value& value, cluster::Collection* co
 inline constexpr size_t kDumpFooterBytes = 10;
 void AppendDumpFooter(std::string& out);
 
-// A string, or a collection that replaces what the key held.
-using RestoredValue = std::variant<std::string, cluster::ElementsChange>;
+struct RestoredFilter {
+  std::string bytes;
+};
+// A string, a collection that replaces what the key held, or a Bloom filter.
+using RestoredValue = std::variant<std::string, cluster::ElementsChange, RestoredFilter>;
 
 // Takes payloads of Redis up to 8 and Valkey up to 9, and trusts none of their bytes. On an error
 // one of the replies above, or one that names the type that does not exist here. A payload with a
-// string longer than `max_string_bytes` is a bad format.
+// string longer than `max_string_bytes` is a bad format. `random` is for the ids in a document.
 std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view payload,
-                                                          size_t max_string_bytes);
+                                                          size_t max_string_bytes,
+                                                          uint64_t random = 0);
 
 // Takes a payload with some of the nodes of a stream (dumped_stream.h).
 std::expected<cluster::ElementsChange, std::string_view> DecodePartOfStream(

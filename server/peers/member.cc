@@ -31,6 +31,7 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
     }
     node_driver_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
     executor.TellUses(node().repair().eviction());
+    executor.UsePeers(node().peers().status());
     executor.UseTagging(node_driver_->options().tagging);
     AwaitPeers(now);
   }

@@ -257,23 +257,28 @@ std::string PlanJson(const cluster::Topology& topology, const ClusterMap& map,
   for (const auto& [node, count] : Arrivals(topology.owners, after.owners)) moves += count;
   const auto json_of = [&](const ClusterMap::Node& node) {
     const TopologyMember& member = *FindMember(topology, node.id);
-    return fmt::format(R"({{{},"change":"{}","weight":{},"weight_after":{},)"
-                       R"("partitions":{},"partitions_after":{}}})",
-                       JsonNames(node), ChangeOf(member), member.weight, member.weight_to_be(),
-                       partitions_before[node.id], partitions_after[node.id]);
+    return JsonOfMember(node, {{"change", JsonText(ChangeOf(member))},
+                               {"weight", member.weight},
+                               {"weight_after", member.weight_to_be()},
+                               {"partitions", partitions_before[node.id]},
+                               {"partitions_after", partitions_after[node.id]}});
   };
   const std::string_view state = HasPlan(topology)        ? "planned"
                                  : !topology.halt.empty() ? "halted"
                                  : IsSettled(topology)    ? "settled"
                                                           : "moving";
-  return fmt::format(
-      R"({{"state":"{}","nodes":{},"copies":{},"copies_after":{},"moves":{},)"
-      R"("bytes":{},"moving":{},"halt":{},"why_no_commit":{},)"
-      R"("learnt":{}}})",
-      state, JsonList(map.nodes, json_of), topology.owners.copies, after.owners.copies, moves,
-      moves * BytesOfCopy(topology, facts), topology.moves.size(), JsonText(topology.halt),
-      JsonText(facts.why_not),
-      JsonList(facts.learnt.Rules(), [](const auto& rule) { return JsonText(RuleText(rule)); }));
+  return serialize(JsonObject{{"state", JsonText(state)},
+                              {"nodes", JsonList(map.nodes, json_of)},
+                              {"copies", topology.owners.copies},
+                              {"copies_after", after.owners.copies},
+                              {"moves", moves},
+                              {"bytes", moves * BytesOfCopy(topology, facts)},
+                              {"moving", topology.moves.size()},
+                              {"halt", JsonText(topology.halt)},
+                              {"why_no_commit", JsonText(facts.why_not)},
+                              {"learnt", JsonList(facts.learnt.Rules(), [](const auto& rule) {
+                                 return JsonText(RuleText(rule));
+                               })}});
 }
 
 }  // namespace cartwheel::server

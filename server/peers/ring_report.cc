@@ -123,10 +123,13 @@ size_t MovingPartitions(const cluster::Ring& ring) {
 
 }  // namespace
 
-std::string JsonNames(const ClusterMap::Node& node) {
+JsonObject JsonOfMember(const ClusterMap::Node& node, const JsonObject& facts) {
   const cluster::NodeAddress address{node.address.host, static_cast<uint16_t>(node.address.port)};
-  return fmt::format(R"("id":"{}","address":{},"cluster_port":{})", cluster::Text(node.id),
-                     JsonText(Text(address)), node.cluster_port);
+  JsonObject all{{"id", JsonText(cluster::Text(node.id))},
+                 {"address", JsonText(Text(address))},
+                 {"cluster_port", node.cluster_port}};
+  for (const auto& fact : facts) all.emplace(fact.key(), fact.value());
+  return all;
 }
 
 std::string RingJson(const cluster::Ring& ring, const ClusterMap& map) {
@@ -134,16 +137,20 @@ std::string RingJson(const cluster::Ring& ring, const ClusterMap& map) {
   const std::vector<Share> shares = SharesOf(ring, map, lost);
   const auto json_of = [&](const ClusterMap::Node& node) {
     const auto at = static_cast<size_t>(&node - map.nodes.data());
-    return fmt::format(
-        R"({{{},"zone":{},"weight":{},"partitions":{},"first":{},"up":{}{}}})", JsonNames(node),
-        JsonText(ring.members()[at].zone), shares[at].weight, shares[at].partitions,
-        shares[at].first, node.healthy,
-        ring.has_regions() ? R"(,"region":)" + JsonText(ring.members()[at].region) : "");
+    JsonObject facts{{"zone", JsonText(ring.members()[at].zone)},
+                     {"weight", shares[at].weight},
+                     {"partitions", shares[at].partitions},
+                     {"first", shares[at].first},
+                     {"up", node.healthy}};
+    if (ring.has_regions()) facts["region"] = JsonText(ring.members()[at].region);
+    return JsonOfMember(node, facts);
   };
-  return fmt::format(R"({{"nodes":{},"copies":{},"partitions":{},"moving":{},)"
-                     R"("all_copies_lost":{},"some_copies_lost":{}}})",
-                     JsonList(map.nodes, json_of), ring.copies(), cluster::kPartitions,
-                     MovingPartitions(ring), lost.all, lost.some);
+  return serialize(JsonObject{{"nodes", JsonList(map.nodes, json_of)},
+                              {"copies", ring.copies()},
+                              {"partitions", cluster::kPartitions},
+                              {"moving", MovingPartitions(ring)},
+                              {"all_copies_lost", lost.all},
+                              {"some_copies_lost", lost.some}});
 }
 
 std::string AddressText(const ClusterMap::Node& node) {

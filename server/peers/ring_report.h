@@ -8,6 +8,7 @@
 
 #include "cluster/ring/ring.h"
 #include "server/peers/cluster_map.h"
+#include "server/text/json.h"
 
 namespace cartwheel::server {
 
@@ -18,7 +19,7 @@ std::string AddressText(const ClusterMap::Node& node);
 std::string RingReport(const cluster::Ring& ring, const ClusterMap& map);
 // The same for programs (docs/cluster.md).
 std::string RingJson(const cluster::Ring& ring, const ClusterMap& map);
-// The fields of a JSON object that name the member.
-std::string JsonNames(const ClusterMap::Node& node);
+// Returns an object with the member's names, and then the `facts`.
+JsonObject JsonOfMember(const ClusterMap::Node& node, const JsonObject& facts);
 
 }  // namespace cartwheel::server

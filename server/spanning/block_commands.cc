@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <forward_list>
 #include <iterator>
+#include <map>
 #include <utility>
 #include <variant>
 
@@ -100,6 +101,7 @@ Task<Reply> BlockCommands::Choose(const KeyCommand& command, OperationRequest& r
   if (const auto* const move = std::get_if<LMoveOp>(&op))
     return MoveListItem(command, request.keys, *move);
   if (std::holds_alternative<SMoveOp>(op)) return MoveMember(command, request.keys);
+  if (std::holds_alternative<JsonOp>(op)) return SetInDocuments(command, request.keys);
   if (std::holds_alternative<PopOp>(op) || std::holds_alternative<ZMPopOp>(op) ||
       std::holds_alternative<BZPopOp>(op))
     return PopFirst(command, request.keys);
@@ -193,6 +195,30 @@ Task<Reply> BlockCommands::MoveMember(const KeyCommand& command,
   const std::vector<Reply> moved = co_await attempt_.Run(actions);
   if (const Reply* const error = FirstError(moved)) attempt_.Fail(*error);
   co_return found[2];
+}
+
+// JSON.MSET must change no key if a part fails. So it first checks each part.
+Task<Reply> BlockCommands::SetInDocuments(const KeyCommand& command,
+                                          std::span<const cluster::KeyRef> keys) {
+  std::vector<Action> checks;
+  std::vector<Action> sets;
+  std::map<std::string_view, size_t> set_of_key;
+  for (auto& words : SplitByKey(*command.command, command.args)) {
+    const cluster::KeyRef& ref = keys[checks.size()];
+    const size_t index = set_of_key.try_emplace(ref.key, sets.size()).first->second;
+    if (index == sets.size()) sets.push_back(PartOn(ref, command, {words[0]}));
+    sets[index].words.insert(sets[index].words.end(), words.begin() + 1, words.end());
+    words[0] = "dyn.jsoncheck";
+    checks.push_back(PartOn(ref, command, std::move(words)));
+  }
+  const std::vector<Reply> checked = co_await attempt_.Run(checks);
+  if (const Reply* const error = FirstError(checked)) co_return *error;
+  const std::vector<Reply> replies = co_await attempt_.Run(sets);
+  if (const Reply* const error = FirstError(replies)) attempt_.Fail(*error);
+  for (const Reply& reply : replies) {
+    if (reply.summary.status == Status::kEmpty) co_return reply;
+  }
+  co_return replies[0];
 }
 
 // ---- commands on copies

@@ -47,6 +47,7 @@ class BlockCommands {
   Task<Reply> MoveListItem(const KeyCommand& command, std::span<const cluster::KeyRef> keys,
                            const LMoveOp& op);
   Task<Reply> MoveMember(const KeyCommand& command, std::span<const cluster::KeyRef> keys);
+  Task<Reply> SetInDocuments(const KeyCommand& command, std::span<const cluster::KeyRef> keys);
   Task<Reply> RunOnCopies(const KeyCommand& command, OperationRequest& request);
   Task<bool> Copy(std::span<const cluster::KeyRef> keys, KeyView& copies);
 

@@ -133,9 +133,10 @@ cluster::Change Branch::WholeString(const cluster::KeyRef& ref,
     return {};
   const auto stored = replica_.Load(ref, began_.unix_ms, loaded_, cluster::Items::kMayStayPacked)
                           .value_or(std::nullopt);
-  if (!stored || stored->type != cluster::Type::kString) return {};
+  if (!stored || cluster::IsCollection(stored->type)) return {};
+  // The layers of a Bloom filter move if it has a sibling by then.
   const bool needs_whole =
-      stored->bytes.size() > kLongString
+      stored->bytes.size() > kLongString && changes[0].type() != cluster::Type::kBloom
           ? cluster::IsExpired(stored->expire_at, began_.unix_ms + kExpiresSoonMs)
           : stored->expire_at != cluster::kNoExpiry || changes[0].kind() == Kind::kSplice;
   const auto value = needs_whole ? Load(ref).value_or(std::nullopt) : std::nullopt;

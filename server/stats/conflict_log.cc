@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cluster/base/stored_name.h"
+#include "server/json/json_item.h"
 #include "server/text/config_text.h"
 #include "server/text/log.h"
 
@@ -69,13 +70,16 @@ size_t ConflictLog::NoteItem(const cluster::KeyRef& ref, const cluster::ItemSibl
                              int64_t now_ms, uint64_t max_entries) {
   const cluster::Type type = item.versions.front().type;
   if (type == cluster::Type::kSet || (!item.was_shown && !item.was_replaced)) return 0;
+  std::optional<std::string_view> name = type == cluster::Type::kList ? "" : item.name();
+  if (type == cluster::Type::kJson) name = NameOfJsonConflict(item.versions);
+  if (!name) return 0;
   std::vector<cluster::SiblingHead> heads;
   heads.reserve(item.versions.size());
   for (const cluster::Element& version : item.versions) {
     heads.push_back({.value_dot = version.dot, .hlc = version.hlc, .bytes = version.value.size()});
   }
   return Note(item.was_replaced ? ConflictKind::kSuperseded : ConflictKind::kHidden, ref, heads,
-              now_ms, max_entries, type == cluster::Type::kList ? "" : item.name());
+              now_ms, max_entries, *name);
 }
 
 void ConflictLog::WarnOfSiblings(const cluster::KeyRef& ref, size_t siblings, int64_t now_us) {

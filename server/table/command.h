@@ -66,6 +66,8 @@ enum AclCategory : uint32_t {
   kAclGeo = 1U << 18,
   kAclHyperLogLog = 1U << 19,
   kAclStream = 1U << 20,
+  kAclJson = 1U << 21,
+  kAclBloom = 1U << 22,
 };
 
 enum KeyFlag : uint32_t {
@@ -145,6 +147,12 @@ struct Command {
   }
 };
 
+// Of a command with a Gather: what each of its parts gets behind its keys, as the path of
+// JSON.MGET.
+inline Args ArgsBehindKeys(const Command& command, Args args) {
+  return args.last(command.keys.last < 0 ? static_cast<size_t>(-1 - command.keys.last) : 0);
+}
+
 inline Ordering OrderingOf(const Command& command, Args args) {
   return command.ordering_of == nullptr ? command.ordering : command.ordering_of(args);
 }
@@ -191,5 +199,8 @@ struct MissingCommand {
   bool is_later = false;  // than Redis 7.0
 };
 std::span<const MissingCommand> MissingCommands();
+// Returns what the command belongs to, such as "search", if that is a module which Cartwheel lacks;
+// otherwise "". `name` is in lower case.
+std::string_view MissingModuleOf(std::string_view name);
 
 }  // namespace cartwheel::server

@@ -51,6 +51,8 @@ constexpr Group kGroups[] = {
     {"stream", "Streams"},
     {"geo", "Geospatial indexes"},
     {"hyperloglog", "HyperLogLog"},
+    {"json", "JSON"},
+    {"bf", "Bloom filters"},
     {"array", "Arrays"},
     {"vector-set", "Vector sets"},
 };

@@ -52,6 +52,8 @@ constexpr NamedBit kAclCategories[] = {
     {kAclConnection, "@connection"},
     {kAclTransaction, "@transaction"},
     {kAclScripting, "@scripting"},
+    {kAclJson, "@json"},
+    {kAclBloom, "@bloom"},
 };
 
 constexpr NamedBit kKeyFlags[] = {

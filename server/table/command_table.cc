@@ -4,6 +4,7 @@
 
 #include "server/table/acl_rows.h"
 #include "server/table/bitmap_rows.h"
+#include "server/table/bloom_rows.h"
 #include "server/table/cluster_rows.h"
 #include "server/table/command.h"
 #include "server/table/connection_rows.h"
@@ -13,6 +14,7 @@
 #include "server/table/geo_rows.h"
 #include "server/table/hash_rows.h"
 #include "server/table/hyperloglog_rows.h"
+#include "server/table/json_rows.h"
 #include "server/table/list_rows.h"
 #include "server/table/observe_rows.h"
 #include "server/table/pubsub_rows.h"
@@ -39,9 +41,9 @@ constexpr auto Concatenate(const Command (&... groups)[kSizes]) {
 
 constexpr auto kRows =
     Concatenate(kStringRows, kBitmapRows, kHashRows, kFieldExpiryRows, kListRows, kSetRows,
-                kSortedSetRows, kGeoRows, kHyperLogLogRows, kStreamRows, kGenericRows,
-                kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows, kScriptingRows,
-                kAclRows, kServerRows, kObserveRows, kSentinelRows, kDynRows);
+                kSortedSetRows, kGeoRows, kHyperLogLogRows, kStreamRows, kJsonRows, kBloomRows,
+                kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows,
+                kScriptingRows, kAclRows, kServerRows, kObserveRows, kSentinelRows, kDynRows);
 
 constexpr bool StatesOrdering(const Command& row) {
   const bool runs_on_keys = row.parse != nullptr || row.program != Program::kNone;

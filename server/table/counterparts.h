@@ -35,6 +35,7 @@ inline constexpr Counterpart kCounterparts[] = {
     {"dyn.import|file", "replicaof", kKeyUpdate},
     {"dyn.import|from", "replicaof", kKeyUpdate},
     {"dyn.import|stop", "replicaof", kKeyUpdate},
+    {"dyn.jsoncheck", "json.get"},
     {"dyn.set", "set"},
     {"dyn.slowlog", "slowlog|get"},
     {"dyn.token", "get"},

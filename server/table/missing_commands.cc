@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <utility>
+
 #include "server/table/command.h"
 
 namespace cartwheel::server {
@@ -7,7 +10,8 @@ constexpr std::string_view kReplication =
     "replication between a master and its replicas: nodes are equal here";
 
 constexpr std::string_view kArrays = "use a list, or a hash whose fields are the indexes";
-constexpr std::string_view kModules = "there are no modules; use scripts or functions";
+constexpr std::string_view kModules =
+    "JSON and Bloom filters are built in, and no other module can be loaded";
 constexpr std::string_view kVectorSets = "use a database for vector search";
 constexpr std::string_view kOwnersOfSlots = "which node owns which slot follows from the members";
 
@@ -92,6 +96,17 @@ constexpr MissingCommand kMissing[] = {
 
 std::span<const MissingCommand> MissingCommands() {
   return kMissing;
+}
+
+std::string_view MissingModuleOf(std::string_view name) {
+  constexpr std::pair<std::string_view, std::string_view> kByPrefix[] = {
+      {"cf.", "cuckoo filters"}, {"cms.", "count-min sketches"}, {"ft.", "search"},
+      {"tdigest.", "t-digests"}, {"topk.", "top-k lists"},       {"ts.", "time series"}};
+  for (const auto& [prefix, what] : kByPrefix) {
+    if (name.starts_with(prefix)) return what;
+  }
+  const auto* const missing = std::ranges::find(kMissing, name, &MissingCommand::name);
+  return missing != std::end(kMissing) && missing->reason == kVectorSets ? "vector sets" : "";
 }
 
 }  // namespace cartwheel::server

@@ -111,7 +111,7 @@ inline constexpr Command kServerRows[] = {
      .since = "1.0.0",
      .summary = "Returns the Unix time of the last save.",
      .tips = "nondeterministic_output"},
-    ContainerRow("module", "server", "4.0.0", "Modules, of which there are none."),
+    ContainerRow("module", "server", "4.0.0", "The modules of Redis whose commands are built in."),
     HelpRow("module|help", "server", "5.0.0", 0),
     {.name = "module|list",
      .arity = 2,

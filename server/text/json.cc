@@ -25,21 +25,15 @@ size_t Utf8Length(std::string_view text) {
 
 }  // namespace
 
-std::string JsonText(std::string_view text) {
-  std::string json = "\"";
+boost::json::value JsonText(std::string_view text) {
+  boost::json::string valid;
   while (!text.empty()) {
-    const auto byte = static_cast<uint8_t>(text[0]);
     const size_t length = Utf8Length(text);
-    if (length == 0) {
-      json += fmt::format("\\\\x{:02x}", byte);
-    } else if (byte < ' ' || byte == '"' || byte == '\\') {
-      json += fmt::format("\\u{:04x}", byte);
-    } else {
-      json += text.substr(0, length);
-    }
+    length == 0 ? valid.append(fmt::format("\\x{:02x}", static_cast<uint8_t>(text[0])))
+                : valid.append(text.substr(0, length));
     text.remove_prefix(length == 0 ? 1 : length);
   }
-  return json + '"';
+  return valid;
 }
 
 }  // namespace cartwheel::server

@@ -58,7 +58,8 @@ void AssessCommands(const SourceFacts& source, Findings& findings) {
 }
 
 void AssessKeys(const SourceFacts& source, const Config& config, Findings& findings) {
-  constexpr std::string_view kTypesHere[] = {"string", "list", "set", "zset", "hash", "stream"};
+  constexpr std::string_view kTypesHere[] = {"string", "list",   "set",       "zset",
+                                             "hash",   "stream", "ReJSON-RL", "MBbloom--"};
   for (const auto& [type, of_type] : source.types) {
     const std::string largest = NameOfKey(of_type.largest.first, of_type.largest.second);
     if (std::ranges::count(kTypesHere, type) == 0) {

@@ -46,7 +46,10 @@ cluster::LargeCollection* KeyMirrors::Open(const cluster::KeyRef& ref, Now now,
   if (!store_.pages().has_any() || !store_.Owns(partition) || !store_.IsComplete(partition))
     return nullptr;
   const auto shown = store_.Load(ref, now.unix_ms(), loaded_, cluster::Items::kMayStayPacked);
-  if (!shown || !*shown || (*shown)->type == cluster::Type::kString) return nullptr;
+  // The items of a document do not tell their paths, so it goes whole.
+  if (!shown || !*shown || !cluster::IsCollection((*shown)->type) ||
+      (*shown)->type == cluster::Type::kJson)
+    return nullptr;
   value = **shown;
   cluster::LargeCollection* const large = store_.LargeOf(loaded_);
   const bool is_followed = large != nullptr && large->directory.bytes() >= kLeastKeyBytes &&

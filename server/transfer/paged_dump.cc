@@ -2,6 +2,7 @@
 
 #include "cluster/record/pages.h"
 #include "cluster/record/small_collection.h"
+#include "server/ops/json_dump.h"
 #include "server/ops/rdb_strings.h"
 
 namespace cartwheel::server {
@@ -49,6 +50,9 @@ std::string PagedDump::Begin(bool with_field_expiries) {
     out += static_cast<char>(RdbObject::kStream2);
     AppendRdbLength(stream_.nodes, out);
     stream_.size = {};
+  } else if (type == cluster::Type::kJson) {
+    document_ = cluster::ElementsChange::Replacing(type);
+    BeginDumpedJson(out);
   } else {
     const bool expires = with_field_expiries && type == cluster::Type::kHash;
     table_.emplace(type, expires ? first_expiry_ : cluster::kNoExpiry, limits_)
@@ -62,6 +66,7 @@ void PagedDump::Append(cluster::Container& page, std::string& out) {
   cluster::SmallCollection(&page, cluster::kCollectionTypes[shown_], {})
       .ForEach([&](const cluster::Item& item) {
         --items_[shown_];
+        if (document_) return document_->Append(item);
         table_ ? table_->Append(item, out) : AppendOfStream(item, out);
       });
 }
@@ -91,7 +96,9 @@ void PagedDump::EndNode(std::string& out) {
 }
 
 bool PagedDump::End(std::string& out) {
-  if (!table_) {
+  if (document_) {
+    AppendDumpedJson(JsonDocument(*document_), out);
+  } else if (!table_) {
     EndNode(out);
     cluster::SmallCollection rest(&stream_.rest, cluster::Type::kStream, {});
     Stream stream(rest);

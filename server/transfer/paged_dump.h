@@ -1,6 +1,7 @@
 // Dumps a large collection page by page. The pages come twice, in the order of their places: first
 // to be counted, and then to be written. Only the groups of a stream and their pending entries are
 // kept in memory, since they stand before its entries here, and behind them in the dump.
+// A JSON document is kept whole, since its dump is one string.
 #pragma once
 
 #include <array>
@@ -45,6 +46,7 @@ class PagedDump {
   size_t shown_ = 0;  // the index of the type that commands show
   cluster::ExpireAt first_expiry_ = cluster::kNoExpiry;
   std::optional<TableDump> table_;
+  std::optional<cluster::ElementsChange> document_;
 
   struct OfStream {
     uint64_t nodes = 0;

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/ops/module_value.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/redis_dump.h"
 #include "server/text/crc64.h"
@@ -83,6 +84,8 @@ RdbParser::Status RdbParser::ParseKey(RdbObject object, RdbCursor& in) {
     return Fail(fmt::format("the type {} of RDB version {} is unknown", static_cast<int>(object),
                             version_));
   piece_.key = in.String();
+  if (object == RdbObject::kModule && IsKnownModule(RdbCursor(in).Number()))
+    piece_.shape = {"", "nM"};
   const bool has_time = piece_.shape.head.starts_with('8');
   piece_.before_count = in.Take(has_time ? 8 : 0);
   const uint64_t items = in.Skip(piece_.shape.head.substr(has_time ? 1 : 0));
@@ -96,7 +99,7 @@ RdbParser::Status RdbParser::ParsePiece(RdbCursor& in) {
   uint64_t left = *items_left_;
   while (left > 0 && in.ok() && in.taken().size() < kPieceBytes &&
          in.expanded_bytes() < kExpandedPieceBytes) {
-    if (piece_.object != RdbObject::kModule) {
+    if (piece_.shape.item != "m") {
       in.Skip(piece_.shape.item);
       --left;
     } else if (!in.SkipModuleField()) {

@@ -7,6 +7,7 @@
 
 #include "cluster/record/hyperloglog.h"
 #include "cluster/record/stream_item.h"
+#include "server/json/json_document.h"
 #include "server/ops/redis_dump.h"
 #include "server/ops/stream_values.h"
 
@@ -74,9 +75,17 @@ bool HoldSameValue(std::string_view one, std::string_view other) {
   if (!ours || !theirs || ours->index() != theirs->index()) return false;
   if (const auto* const text = std::get_if<std::string>(&*ours))
     return AreSameStrings(*text, std::get<std::string>(*theirs));
+  if (const auto* const filter = std::get_if<RestoredFilter>(&*ours))
+    return filter->bytes == std::get<RestoredFilter>(*theirs).bytes;
   const auto& items = std::get<cluster::ElementsChange>(*ours);
   const auto& other_items = std::get<cluster::ElementsChange>(*theirs);
-  return items.type == other_items.type && ComparedItemsOf(items) == ComparedItemsOf(other_items);
+  if (items.type != other_items.type) return false;
+  if (items.type != cluster::Type::kJson)
+    return ComparedItemsOf(items) == ComparedItemsOf(other_items);
+  JsonDocument document(items);
+  JsonDocument other_document(other_items);
+  return AreEqualJson(document, document.Root(), other_document, other_document.Root(),
+                      /*is_strict=*/false);
 }
 
 }  // namespace cartwheel::server

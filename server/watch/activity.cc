@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "cluster/base/node_name.h"
 #include "server/acl/user.h"
 #include "server/core/oversight.h"
@@ -20,8 +18,8 @@ namespace {
 
 constexpr size_t kShownEntries = 10;
 
-std::string JsonOfCounts(const Reports::ByNode& reports,
-                         std::vector<Report::Count> Report::* list) {
+boost::json::value JsonOfCounts(const Reports::ByNode& reports,
+                                std::vector<Report::Count> Report::* list) {
   std::map<std::string_view, Report::Count> sums;
   for (const auto& [node, report] : reports) {
     for (const Report::Count& count : report.*list) {
@@ -34,27 +32,29 @@ std::string JsonOfCounts(const Reports::ByNode& reports,
                     [](const auto& it) { return std::pair(it.second.times, it.first); });
   most.resize(std::min(most.size(), kShownEntries));
   return JsonList(most, [](const auto& it) {
-    return fmt::format(R"({{"name":{},"times":{},"microseconds":{}}})", JsonText(it.first),
-                       it.second.times, it.second.microseconds);
+    return JsonObject{{"name", JsonText(it.first)},
+                      {"times", it.second.times},
+                      {"microseconds", it.second.microseconds}};
   });
 }
 
-std::string JsonOfHotKeys(const Reports::ByNode& reports) {
+boost::json::value JsonOfHotKeys(const Reports::ByNode& reports) {
   return JsonList(HottestOf(reports, kShownEntries), [](const HotKey& it) {
-    return fmt::format(R"({{"key":{},"db":{},"uses":{}}})", JsonText(it.key), it.database, it.uses);
+    return JsonObject{{"key", JsonText(it.key)}, {"db", it.database}, {"uses", it.uses}};
   });
 }
 
-std::string JsonOfSlowest(const Reports::ByNode& reports) {
+boost::json::value JsonOfSlowest(const Reports::ByNode& reports) {
   return JsonList(SlowestOf(reports, kShownEntries), [](const auto& it) {
     const auto& [node, entry] = it;
-    return fmt::format(R"({{"node":"{}","time":{},"microseconds":{},"command":{}}})",
-                       cluster::Text(node), entry->unix_s, entry->microseconds,
-                       JsonList(entry->args, JsonText));
+    return JsonObject{{"node", JsonText(cluster::Text(node))},
+                      {"time", entry->unix_s},
+                      {"microseconds", entry->microseconds},
+                      {"command", JsonList(entry->args, JsonText)}};
   });
 }
 
-std::string JsonOfEvents(const Reports::ByNode& reports) {
+boost::json::value JsonOfEvents(const Reports::ByNode& reports) {
   constexpr size_t kShownEvents = 30;
   std::vector<std::pair<cluster::NodeId, const LogLine*>> all;
   for (const auto& [node, report] : reports) {
@@ -67,18 +67,19 @@ std::string JsonOfEvents(const Reports::ByNode& reports) {
   });
   all.resize(std::min(all.size(), kShownEvents));
   return JsonList(all, [](const auto& it) {
-    return fmt::format(R"({{"node":"{}","time":{},"warning":{},"text":{}}})",
-                       cluster::Text(it.first), it.second->unix_ms / 1000, it.second->is_warning,
-                       JsonText(it.second->text));
+    return JsonObject{{"node", JsonText(cluster::Text(it.first))},
+                      {"time", it.second->unix_ms / 1000},
+                      {"warning", it.second->is_warning},
+                      {"text", JsonText(it.second->text)}};
   });
 }
 
-std::string JsonOfDifference(const OptionAgreement::Difference& difference) {
-  return fmt::format(R"({{"option":{},"values":{}}})", JsonText(difference.option),
-                     JsonList(difference.values, [](const auto& it) {
-                       return fmt::format(R"(["{}",{}])", cluster::Text(it.first),
-                                          JsonText(it.second));
-                     }));
+boost::json::value JsonOfDifference(const OptionAgreement::Difference& difference) {
+  return JsonObject{{"option", JsonText(difference.option)},
+                    {"values", JsonList(difference.values, [](const auto& it) {
+                       return boost::json::array{JsonText(cluster::Text(it.first)),
+                                                 JsonText(it.second)};
+                     })}};
 }
 
 }  // namespace
@@ -89,18 +90,19 @@ bool MayRun(const User& user, std::initializer_list<std::string_view> words) {
 
 std::string HistoryJson(const Parts& parts, int64_t after_ms) {
   const auto json_of_node = [&](const Pulse::History::value_type& it) {
-    std::string samples;
+    boost::json::array samples;
     for (const auto& [unix_ms, of] : it.second) {
       if (unix_ms <= after_ms) continue;
-      samples += fmt::format("{}[{},{},{},{},{},{},{},{},{},{}]", samples.empty() ? "" : ",",
-                             unix_ms, of.span_ms, of.commands, of.errors, of.hits, of.misses,
-                             of.evicted, of.p99_us, of.memory, of.max_memory);
+      samples.emplace_back(boost::json::array{unix_ms, of.span_ms, of.commands, of.errors, of.hits,
+                                              of.misses, of.evicted, of.p99_us, of.memory,
+                                              of.max_memory});
     }
-    return fmt::format(R"({{"id":"{}","samples":[{}]}})", cluster::Text(it.first), samples);
+    return JsonObject{{"id", JsonText(cluster::Text(it.first))}, {"samples", samples}};
   };
-  return fmt::format(R"({{"fields":["time","span","commands","errors","hits","misses","evicted",)"
-                     R"("p99","memory","limit"],"nodes":{}}})",
-                     JsonList(parts.oversight.pulse.history(), json_of_node));
+  const boost::json::array fields{"time",   "span",    "commands", "errors", "hits",
+                                  "misses", "evicted", "p99",      "memory", "limit"};
+  return serialize(JsonObject{{"fields", fields},
+                              {"nodes", JsonList(parts.oversight.pulse.history(), json_of_node)}});
 }
 
 std::string ActivityJson(const Parts& parts, const User& reader, Now now) {
@@ -108,12 +110,15 @@ std::string ActivityJson(const Parts& parts, const User& reader, Now now) {
   const bool sees_keys = MayRun(reader, {"dyn.hotkeys"});
   const bool sees_logs = MayRun(reader, {"dyn.slowlog"}) && MayRun(reader, {"slowlog", "get"});
   const bool sees_options = MayRun(reader, {"config", "get"});
-  return fmt::format(
-      R"({{"commands":{},"errors":{},"hot_keys":{},"slowest":{},"events":{},"differences":{}}})",
-      JsonOfCounts(reports, &Report::commands), JsonOfCounts(reports, &Report::errors),
-      sees_keys ? JsonOfHotKeys(reports) : "null", sees_logs ? JsonOfSlowest(reports) : "null",
-      sees_logs ? JsonOfEvents(reports) : "null",
-      sees_options ? JsonList(parts.oversight.agreement.Differences(), JsonOfDifference) : "null");
+  return serialize(JsonObject{
+      {"commands", JsonOfCounts(reports, &Report::commands)},
+      {"errors", JsonOfCounts(reports, &Report::errors)},
+      {"hot_keys", sees_keys ? JsonOfHotKeys(reports) : nullptr},
+      {"slowest", sees_logs ? JsonOfSlowest(reports) : nullptr},
+      {"events", sees_logs ? JsonOfEvents(reports) : nullptr},
+      {"differences", sees_options
+                          ? JsonList(parts.oversight.agreement.Differences(), JsonOfDifference)
+                          : nullptr}});
 }
 
 }  // namespace cartwheel::server

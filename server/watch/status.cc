@@ -1,9 +1,7 @@
 #include "server/watch/status.h"
 
+#include <functional>
 #include <vector>
-
-#include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
@@ -22,45 +20,55 @@
 namespace cartwheel::server {
 namespace {
 
-std::string JsonOfMember(const MemberFacts& member) {
-  return fmt::format(R"({{"id":"{}","address":{},"zone":{},"region":"{}","self":{},"up":{},)"
-                     R"("partitions":{},"hints":{},"keys":{},"bytes":{},)"
-                     R"("name":{},"change":"{}","coordinator":{},"down_since":{},"given_up":{}}})",
-                     member.id, JsonText(member.address), JsonText(member.zone), member.region,
-                     member.is_self, member.is_up, member.partitions, member.hints,
-                     JsonNumber(member.keys), JsonNumber(member.bytes), JsonText(member.name),
-                     member.change, member.is_coordinator, JsonNumber(member.down_since_ms),
-                     member.is_given_up);
+boost::json::value JsonOfMember(const MemberFacts& member) {
+  return JsonObject{{"id", JsonText(member.id)},
+                    {"address", JsonText(member.address)},
+                    {"zone", JsonText(member.zone)},
+                    {"region", JsonText(member.region)},
+                    {"self", member.is_self},
+                    {"up", member.is_up},
+                    {"partitions", member.partitions},
+                    {"hints", member.hints},
+                    {"keys", JsonNumber(member.keys)},
+                    {"bytes", JsonNumber(member.bytes)},
+                    {"name", JsonText(member.name)},
+                    {"change", JsonText(member.change)},
+                    {"coordinator", member.is_coordinator},
+                    {"down_since", JsonNumber(member.down_since_ms)},
+                    {"given_up", member.is_given_up}};
 }
 
-std::string JsonOfRegion(const RegionFacts& region) {
-  return fmt::format(
-      R"({{"name":"{}","nodes":{},"up":{},"round_trip":{},"lag":{},"lag_bytes":{}}})", region.name,
-      region.nodes, region.nodes_up, region.round_trip_s, region.lag_s, region.lag_bytes);
+boost::json::value JsonOfRegion(const RegionFacts& region) {
+  return JsonObject{{"name", JsonText(region.name)}, {"nodes", region.nodes},
+                    {"up", region.nodes_up},         {"round_trip", region.round_trip_s},
+                    {"lag", region.lag_s},           {"lag_bytes", region.lag_bytes}};
 }
 
-std::string JsonOfCount(const Report::Count& count) {
-  return fmt::format(R"({{"name":{},"count":{},"seconds":{}}})", JsonText(count.name), count.times,
-                     static_cast<double>(count.microseconds) / 1e6);
+boost::json::value JsonOfCount(const Report::Count& count) {
+  return JsonObject{{"name", JsonText(count.name)},
+                    {"count", count.times},
+                    {"seconds", static_cast<double>(count.microseconds) / 1e6}};
 }
 
-std::string JsonOfTroubles(const Troubles& troubles) {
-  return fmt::format(R"({{"faults":{},"hints":{},"lags":{}}})",
-                     JsonList(troubles.faults, JsonOfCount), JsonList(troubles.hints, JsonOfCount),
-                     JsonList(troubles.lags, JsonOfCount));
+boost::json::value JsonOfTroubles(const Troubles& troubles) {
+  return JsonObject{{"faults", JsonList(troubles.faults, JsonOfCount)},
+                    {"hints", JsonList(troubles.hints, JsonOfCount)},
+                    {"lags", JsonList(troubles.lags, JsonOfCount)}};
 }
 
-std::string JsonOfWork(const Progress* work) {
-  return fmt::format(R"({{"line":{},"share":{}}})", JsonText(work->Line()), work->share());
+boost::json::value JsonOfWork(const Progress* work) {
+  return JsonObject{{"line", JsonText(work->Line())}, {"share", work->share()}};
 }
 
-std::string JsonOfConflicts(const std::deque<ConflictLog::Entry>& entries) {
+boost::json::value JsonOfConflicts(const std::deque<ConflictLog::Entry>& entries) {
   constexpr ptrdiff_t kShown = 10;
   const std::ranges::subrange newest(entries.begin(),
                                      entries.begin() + std::min(kShown, std::ssize(entries)));
   return JsonList(newest, [](const ConflictLog::Entry& entry) {
-    return fmt::format(R"({{"key":{},"db":{},"what":"{}","times":{}}})", JsonText(entry.key),
-                       entry.database, NameOf(entry.kind), entry.times);
+    return JsonObject{{"key", JsonText(entry.key)},
+                      {"db", entry.database},
+                      {"what", JsonText(NameOf(entry.kind))},
+                      {"times", entry.times}};
   });
 }
 
@@ -106,19 +114,19 @@ std::string WhyNotMoving(const Parts& parts, bool with_keys) {
 std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys, Now now) {
   const std::string info = BuildInfo(parts, {}, now);
   const auto json_of_field = [](const auto& field) {
-    return '[' + JsonText(field.first) + ',' + JsonText(field.second) + ']';
+    return boost::json::array{JsonText(field.first), JsonText(field.second)};
   };
-  return fmt::format(R"({{"info":{},"members":{},"copies":{},"trouble":{},"plan":{},)"
-                     R"("work":{},"conflicts":{},"latency":[{}],"regions":{},"of_all":{}}})",
-                     JsonList(FieldsOfInfo(info), json_of_field),
-                     JsonList(FactsOfMembers(parts), JsonOfMember),
-                     !parts.member.has_peers() ? 1 : parts.member.node().ring().copies(),
-                     JsonText(WhyNotServing(parts)), JsonText(WhyNotMoving(parts, with_keys)),
-                     JsonList(work.UnderWay(), JsonOfWork),
-                     with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : "null",
-                     fmt::join(LatencyCounts(parts.telemetry.statistics()), ","),
-                     JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion),
-                     JsonOfTroubles(parts.oversight.pulse.TroublesOfAll(now)));
+  return serialize(JsonObject{
+      {"info", JsonList(FieldsOfInfo(info), json_of_field)},
+      {"members", JsonList(FactsOfMembers(parts), JsonOfMember)},
+      {"copies", !parts.member.has_peers() ? 1 : parts.member.node().ring().copies()},
+      {"trouble", JsonText(WhyNotServing(parts))},
+      {"plan", JsonText(WhyNotMoving(parts, with_keys))},
+      {"work", JsonList(work.UnderWay(), JsonOfWork)},
+      {"conflicts", with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : nullptr},
+      {"latency", JsonList(LatencyCounts(parts.telemetry.statistics()), std::identity())},
+      {"regions", JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion)},
+      {"of_all", JsonOfTroubles(parts.oversight.pulse.TroublesOfAll(now))}});
 }
 
 }  // namespace cartwheel::server

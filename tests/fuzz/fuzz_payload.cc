@@ -28,6 +28,9 @@ constexpr std::string_view kCommands[] = {"XINFO STREAM k FULL",
                                           "XTRIM k ACKED MAXLEN 1",
                                           "XGROUP DELCONSUMER k g e",
                                           "XREVRANGE k + -",
+                                          "JSON.ARRINSERT k $..* 0 1",
+                                          "BF.MADD k a b c",
+                                          "BF.SCANDUMP k 0",
                                           "HGETALL k",
                                           "HPTTL k FIELDS 1 a",
                                           "HINCRBY k a 1",
@@ -52,7 +55,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   AppendDumpFooter(payload);
   constexpr size_t kLongestString = 1 << 20;
   if (!DecodeRedisDump(payload, kLongestString)) return 0;
-  ServerTester redis;
+  Config config = ServerTester::InMemory();
+  config.proto_max_bulk_len = 16 * kLongestString;  // for a filter that grows
+  ServerTester redis(config);
   redis.SendArgs("client", {"RESTORE", "k", "0", payload});
   RequireRoundTrip(redis);
   for (const std::string_view command : kCommands) redis.Send("client", command);

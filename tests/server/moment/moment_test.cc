@@ -92,7 +92,7 @@ std::string RandomCommand(Random& random) {
   std::string items;
   for (uint64_t left = 2 + 2 * random.Below(random.Percent(30) ? 150 : 3); left > 0; --left)
     items += fmt::format(" {}", random.Below(600));
-  const std::string any = fmt::format("{}{}", "shlxze"[random.Below(6)], key);
+  const std::string any = fmt::format("{}{}", "shlxzejb"[random.Below(8)], key);
   static const std::vector<std::string> kForms = {
       "SET s{0} {1}",
       "INCR s{0}",
@@ -116,6 +116,9 @@ std::string RandomCommand(Random& random) {
       "XTRIM e{0} MAXLEN {1}",
       "XGROUP CREATE e{0} g 0",
       "XREADGROUP GROUP g c{1} COUNT 5 STREAMS e{0} >",
+      R"(JSON.MERGE j{0} $ '{{"m{1}":[]}}')",
+      "JSON.ARRINSERT j{0} $.* 0{2}",
+      "BF.MADD b{0}{2}",
       "DEL {3}",
       "EXPIRE {3} 9{1}00",
       "COPY {3} {3} DB 1 REPLACE",
@@ -266,6 +269,25 @@ TEST_P(MomentInFailure, AnotherOwnerGoesOnWithinALargeCollection) {
     if (pieces.size() > all * 3 / 4) nodes_.cluster().CutOff(nodes[1]);
   };
   EXPECT_EQ(Load(Read(Reading::kKeys, lose_owners))->Show(0), then);
+}
+
+// One owner has a write that the others lack, so it is the only source of that partition.
+TEST_P(MomentInFailure, AnExportTakesAnotherMomentWhenItsOnlySourceIsLost) {
+  nodes_.Ask(0, "SET k first");
+  const std::vector<size_t> nodes = nodes_.cluster().NodesFor("k");
+  nodes_.at(nodes[2]).server().parts().replica.vnodes().Mint(cluster::PartitionOfKey("k"));
+  MomentExport keys(nodes_.MomentsAt(nodes[4]).post());
+  RdbWriter rdb({EncodingsOf(Config())}, EncodeFunctionsDump({}));
+  Progress progress("exporting", 0);
+  for (int step = 0; !rdb.is_done(); ++step) {
+    ASSERT_EQ(keys.Work(rdb, progress, nodes_.at(nodes[4]).now()), "");
+    if (step == 3) {  // the moment is taken
+      nodes_.cluster().CutOff(nodes[2]);
+      nodes_.Ask(nodes[0], "SET k second");
+    }
+    nodes_.Advance(5'000);
+  }
+  EXPECT_THAT(rdb.Take(), HasSubstr("second"));
 }
 
 TEST_P(MomentInFailure, ASilentNodeDelaysWritesOnlyBriefly) {

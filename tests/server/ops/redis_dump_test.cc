@@ -110,7 +110,8 @@ TEST(RedisDump, StreamsAreTaken) {
 
 TEST(RedisDump, TypesThatDoNotExistHereAreNamed) {
   const std::string refusal =
-      "ERR Only strings, lists, sets, sorted sets, hashes and streams can be restored: the payload "
+      "ERR Only strings, lists, sets, sorted sets, hashes, streams, JSON and Bloom filters can be "
+      "restored: the payload "
       "holds ";
   EXPECT_EQ(HeldBy(WithFooter("0761")), refusal + "the value of a module");
   EXPECT_EQ(HeldBy(WithFooter("1c61", 14)), refusal + "an array");

@@ -18,10 +18,10 @@ std::string Assessed(const std::string& info, bool is_one_team = true) {
 }
 
 TEST(Assessment, CommandsOfModulesAndMissingTypesAreObstacles) {
-  EXPECT_THAT(Assessed("module:name=ReJSON,ver=1\r\ncmdstat_JSON.SET:calls=3,usec=1\r\n"
+  EXPECT_THAT(Assessed("module:name=timeseries,ver=1\r\ncmdstat_TS.ADD:calls=3,usec=1\r\n"
                        "cmdstat_vadd:calls=1,usec=1\r\n"),
-              AllOf(StartsWith("NO"), HasSubstr("json.set (3 calls) does not exist here."),
-                    HasSubstr("use a database for vector search"), HasSubstr("module ReJSON")));
+              AllOf(StartsWith("NO"), HasSubstr("ts.add (3 calls) does not exist here."),
+                    HasSubstr("use a database for vector search"), HasSubstr("module timeseries")));
 }
 
 TEST(Assessment, CommandsOfOperatorsAndRefusedOnesAreNone) {
@@ -37,7 +37,7 @@ TEST(Assessment, ScriptsNeedHashTagsOnlyWithoutOneCoordinator) {
 
 TEST(Assessment, AKeyOfAnotherTypeIsNamedAsText) {
   SourceFacts facts;
-  facts.AddKey({1, "a\x1b[2J"}, "ReJSON-RL", 10);
+  facts.AddKey({1, "a\x1b[2J"}, "TSDB-TYPE", 10);
   EXPECT_THAT(Assess(facts, {}, true),
               AllOf(StartsWith("NO"), HasSubstr(R"("a\x1b[2J" of database 1)")));
 }

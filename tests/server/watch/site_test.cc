@@ -62,7 +62,7 @@ TEST_F(Site, NamesOfKeysAreEscapedAndNeedARightOfTheirOwn) {
   for (const char* const line : {R"(DYN.SET "a\"\n" 1)", R"(DYN.SET "a\"\n" 2)", R"(GET "a\"\n")",
                                  "ACL SETUSER watcher on >secret +info"})
     Ask(line);
-  EXPECT_THAT(Get("/status.json"), HasSubstr("\"key\":\"a\\u0022\\u000a\""));
+  EXPECT_THAT(Get("/status.json"), HasSubstr("\"key\":\"a\\\"\\n\""));
   EXPECT_THAT(Get("/status.json", "watcher:secret"), HasSubstr("\"conflicts\":null"));
 }
 

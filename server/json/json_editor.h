@@ -1,0 +1,82 @@
+// Gathers the changes of one command to a JSON document. The document shows none of them until they
+// are made, so a command that fails changes nothing. Errors go to the document. A change within a
+// value that is gone has no effect.
+#pragma once
+
+#include <boost/container/small_vector.hpp>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+
+#include "server/json/json_document.h"
+#include "server/json/json_tree.h"
+
+namespace cartwheel::server {
+
+class JsonEditor {
+ public:
+  // Both references must outlive this object. `random` differs for each editor of each node.
+  JsonEditor(JsonDocument& document, const JsonRules& rules, uint64_t random)
+      : document_(document), rules_(rules), random_(random) {}
+
+  // Returns all items of a document, in the order of their names.
+  static std::expected<cluster::ElementsChange, JsonError> NewDocument(const JsonTree& tree,
+                                                                       const JsonRules& rules,
+                                                                       uint64_t random);
+
+  void Replace(const JsonNode& node, const JsonTree& tree);
+  void ReplaceWithLeaf(const JsonNode& node, std::string_view text);
+  // The object has no such member yet.
+  void AddMember(const JsonNode& object, std::string_view name, const JsonTree& tree) {
+    Add(object, name, tree, Purpose::kSet);
+  }
+  // `index` is at most the array's size.
+  void Insert(const JsonNode& array, uint64_t index, std::span<const JsonTree> trees);
+  // As RFC 7386 says.
+  void Merge(const JsonNode& node, const JsonTree& patch);
+  // Returns false if the value was gone already.
+  bool Remove(const JsonNode& node);
+  void RemoveChildren(const JsonNode& node);
+  bool IsGone(const JsonNode& node) const {
+    return !emptied_.empty() && emptied_.contains(JsonIdIn(node.name));
+  }
+
+  // Call after the last change. Returns whether there are changes, and no error.
+  bool Finish();
+  // Ends the validity of the document.
+  void MakeIn(cluster::Collection& items);
+
+ private:
+  // Why a value is written. A new element holds nothing that another node could create too.
+  enum class Purpose : uint8_t { kSet, kMerge, kElement };
+  struct Edit {
+    size_t at;  // in `bytes_`: the name, and then the value
+    size_t name_bytes;
+    size_t value_bytes;  // 0 for a removal
+  };
+
+  void Write(std::string_view name, uint64_t ordinal, const JsonTree& tree, int depth,
+             Purpose purpose);
+  void Add(const JsonNode& object, std::string_view name, const JsonTree& tree, Purpose purpose);
+  JsonId IdForObject(std::string_view name, Purpose purpose);
+  JsonId DrawId(bool is_array);
+  void Put(std::string_view name, uint64_t ordinal, std::string_view text);
+  void Drop(std::string_view name);
+  void Vacate(const JsonNode& node);
+
+  JsonDocument& document_;
+  const JsonRules& rules_;
+  uint64_t random_;
+  uint64_t drawn_ = 0;
+  std::string bytes_;
+  boost::container::small_vector<Edit, 2> edits_;
+  std::map<JsonId, std::pair<uint64_t, std::string_view>>
+      anchors_;  // of objects that have got members
+  std::set<JsonId> emptied_;
+  std::set<JsonId> taken_;
+  uint64_t added_bytes_ = 0;
+  uint64_t removed_bytes_ = 0;
+};
+
+}  // namespace cartwheel::server

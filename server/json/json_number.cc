@@ -1,0 +1,72 @@
+#include "server/json/json_number.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <cstdlib>
+
+namespace cartwheel::server {
+namespace {
+
+double RoundedTo(FloatFormat format, double number) {
+  const int unit = std::max(std::ilogb(number), 1 - format.most_exponent) + 1 - format.precision;
+  return std::ldexp(std::nearbyint(std::ldexp(number, -unit)), unit);
+}
+
+}  // namespace
+
+std::optional<int64_t> JsonIntegerIn(std::string_view text) {
+  int64_t integer = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), integer);
+  return error == std::errc() && end == text.end() ? std::optional(integer) : std::nullopt;
+}
+
+double JsonDoubleIn(std::string_view text) {
+  double number = 0;
+  const bool fits = std::from_chars(text.begin(), text.end(), number).ec == std::errc();
+  return fits ? number : std::strtod(std::string(text).c_str(), nullptr);
+}
+
+// A long double holds each integer of 64 bits, also those without a sign.
+std::partial_ordering CompareJsonNumbers(std::string_view a, std::string_view b) {
+  const auto exact = [](std::string_view text) -> long double {
+    if (const auto integer = JsonIntegerIn(text)) return static_cast<long double>(*integer);
+    uint64_t large = 0;
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), large);
+    return error == std::errc() && end == text.end() ? static_cast<long double>(large)
+                                                     : JsonDoubleIn(text);
+  };
+  return exact(a) <=> exact(b);
+}
+
+std::string JsonOfDouble(double number) {
+  if (!std::isfinite(number)) return "null";
+  const bool is_plain = number == 0 || (std::fabs(number) >= 1e-5 && std::fabs(number) < 1e16);
+  char digits[32];
+  std::string text(
+      digits, std::to_chars(digits, std::end(digits), number,
+                            is_plain ? std::chars_format::fixed : std::chars_format::scientific)
+                  .ptr);
+  if (is_plain) return text.contains('.') ? text : text + ".0";
+  if (const size_t at = text.find("e-0"); at != std::string::npos) text.erase(at + 2, 1);
+  std::erase(text, '+');
+  return text;
+}
+
+std::string FloatFormat::JsonOf(double number) const {
+  if (number == 0 || !std::isfinite(number) || precision == kFloat64.precision)
+    return JsonOfDouble(number);
+  number = RoundedTo(*this, number);
+  if (std::ilogb(number) > most_exponent) return "null";
+  if (precision < kFloat32.precision && std::trunc(number) == number) return JsonOfDouble(number);
+  for (int decimals = 0;; ++decimals) {
+    char digits[32];
+    const double shorter =
+        JsonDoubleIn({digits, std::to_chars(digits, std::end(digits), number,
+                                            std::chars_format::scientific, decimals)
+                                  .ptr});
+    if (RoundedTo(*this, shorter) == number) return JsonOfDouble(shorter);
+  }
+}
+
+}  // namespace cartwheel::server

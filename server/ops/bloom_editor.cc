@@ -1,0 +1,139 @@
+#include "server/ops/bloom_editor.h"
+
+#include <algorithm>
+#include <cmath>
+#include <ranges>
+#include <utility>
+
+#include "cluster/base/byte_fields.h"
+#include "cluster/base/murmur_hash.h"
+#include "cluster/record/string_bytes.h"
+
+namespace cartwheel::server {
+
+// Each layer has half the error of the one before it, so their sum stays below the wanted one.
+std::string_view BloomEditor::Create(const BloomShape& shape) {
+  cluster::ByteWriter(copy_).U64(layout_.expansion = shape.expansion);
+  return AddLayer(shape.capacity, shape.expansion == 0 ? shape.error : shape.error / 2);
+}
+
+// The constants are ln 2 and its square, with the digits that give Redis's sizes.
+std::string_view BloomEditor::AddLayer(uint64_t capacity, double error) {
+  const double bits_per_item = -std::log(error) / 0.480453013918201;
+  const double bits = static_cast<double>(capacity) * bits_per_item;
+  if (bits / 8 + static_cast<double>(value_.bytes.size() + 2 * cluster::BloomLayer::kHeadBytes) >
+      static_cast<double>(most_bytes_))
+    return "ERR the filter would be larger than proto-max-bulk-len";
+  CopyWhole();
+  const cluster::BloomLayer layer{
+      .capacity = capacity,
+      .bits = (std::max<uint64_t>(static_cast<uint64_t>(bits), 1) + 63) / 64 * 64,
+      .hashes = static_cast<uint64_t>(std::ceil(0.693147180559945 * bits_per_item)),
+      .error = error,
+      .bits_per_item = bits_per_item,
+      .at = copy_.size()};
+  layer.AppendHead(copy_);
+  value_.bytes = copy_.append(layer.bytes(), '\0');
+  layout_.layers.push_back(layer);
+  return "";
+}
+
+uint64_t BloomEditor::ItemsIn(const cluster::BloomLayer& layer) const {
+  if (value_.is_plain()) return layer.items;
+  char bytes[sizeof(uint64_t)];
+  Read(layer.at, bytes);
+  return cluster::LoadLittle<sizeof(bytes)>(bytes);
+}
+
+uint64_t BloomEditor::Items() const {
+  uint64_t items = 0;
+  for (const cluster::BloomLayer& layer : layout_.layers) items += ItemsIn(layer);
+  return items;
+}
+
+BloomEditor::Hash BloomEditor::HashOf(std::string_view item) {
+  const uint64_t first = cluster::MurmurHash64A(item, 0xc6a4a7935bd1e995);
+  return {first, cluster::MurmurHash64A(item, first)};
+}
+
+bool BloomEditor::MayHave(Hash hash) const {
+  for (const cluster::BloomLayer& layer : std::views::reverse(layout_.layers)) {
+    uint64_t i = 0;
+    for (; i < layer.hashes; ++i) {
+      const uint64_t bit = hash.BitIn(layer, i);
+      if ((ByteAt(layer.bits_at() + bit / 8) >> bit % 8 & 1) == 0) break;
+    }
+    if (i == layer.hashes) return true;
+  }
+  return false;
+}
+
+// A splice also hashes the bytes around it (spliced_record.h). So the cache misses overlap.
+void BloomEditor::Prefetch(Hash hash) const {
+  const cluster::BloomLayer& layer = layout_.layers.back();
+  for (uint64_t i = 0; i < layer.hashes; ++i) {
+    const uint64_t block = (layer.bits_at() + hash.BitIn(layer, i) / 8) & ~uint64_t{127};
+    for (const uint64_t at : {block, block + 64, block + 127})
+      __builtin_prefetch(&value_.bytes[std::min(at, value_.bytes.size() - 1)]);
+  }
+}
+
+std::expected<bool, std::string_view> BloomEditor::Add(std::string_view item) {
+  // A copy of so many bytes costs as much as an item's splices.
+  constexpr uint64_t kBytesForSplices = 2048;
+  const Hash hash = HashOf(item);
+  Prefetch(hash);
+  if (MayHave(hash)) return false;
+  if (const cluster::BloomLayer& last = layout_.layers.back(); ItemsIn(last) >= last.capacity) {
+    const std::string_view error =
+        layout_.expansion == 0 ? "ERR non scaling filter is full"
+                               : AddLayer(last.capacity * layout_.expansion, last.error / 2);
+    if (!error.empty()) return std::unexpected(error);
+  }
+  if (value_.bytes.size() <= ++added_ * kBytesForSplices) CopyWhole();
+  cluster::BloomLayer& layer = layout_.layers.back();
+  for (uint64_t i = 0; i < layer.hashes; ++i) {
+    const uint64_t bit = hash.BitIn(layer, i);
+    const uint8_t before = ByteAt(layer.bits_at() + bit / 8);
+    const auto after = static_cast<char>(before | 1 << bit % 8);
+    if (static_cast<uint8_t>(after) != before) Write(layer.bits_at() + bit / 8, {&after, 1});
+  }
+  char items[sizeof(uint64_t)];
+  cluster::StoreLittle<sizeof(items)>(layer.items = ItemsIn(layer) + 1, items);
+  Write(layer.at, {items, sizeof(items)});
+  return true;
+}
+
+void BloomEditor::Read(uint64_t offset, std::span<char> part) const {
+  cluster::ReadPart(value_, offset, part);
+  splices_.WriteOver(offset, part);
+}
+
+inline uint8_t BloomEditor::ByteAt(uint64_t offset) const {
+  char byte = value_.bytes[offset];
+  if (!value_.is_plain()) value_.unstored->WriteOver(offset, {&byte, 1});
+  if (!splices_.empty()) splices_.WriteOver(offset, {&byte, 1});
+  return static_cast<uint8_t>(byte);
+}
+
+void BloomEditor::Write(uint64_t offset, std::string_view bytes) {
+  copy_.empty() ? splices_.Write(offset, bytes) : void(bytes.copy(&copy_[offset], bytes.size()));
+}
+
+void BloomEditor::CopyWhole() {
+  if (!copy_.empty()) return;
+  for (cluster::BloomLayer& layer : layout_.layers) layer.items = ItemsIn(layer);
+  copy_ = value_.is_plain() ? std::string(value_.bytes) : cluster::WholeBytesOf(value_);
+  if (!splices_.empty()) std::exchange(splices_, {}).ApplyTo(copy_);
+  value_.bytes = copy_;
+  value_.unstored = nullptr;
+}
+
+cluster::Change BloomEditor::TakeChange() {
+  constexpr cluster::Type kType = cluster::Type::kBloom;
+  if (!copy_.empty()) return cluster::Change::PutOwned(std::move(copy_), value_.expire_at, kType);
+  return splices_.empty() ? cluster::Change()
+                          : cluster::Change::Splice(std::move(splices_), value_.expire_at, kType);
+}
+
+}  // namespace cartwheel::server

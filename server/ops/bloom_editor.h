@@ -1,0 +1,65 @@
+// Tests and adds the items of a Bloom filter (cluster/record/bloom_filter.h). Sizes and hashes are
+// those of Redis, so a filter that moves in or out answers alike.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <string_view>
+
+#include "cluster/record/bloom_filter.h"
+#include "cluster/record/value.h"
+#include "server/ops/bloom.h"
+
+namespace cartwheel::server {
+
+class BloomEditor {
+ public:
+  // The value's bytes must outlive this object.
+  BloomEditor(const cluster::Value& value, uint64_t most_bytes)
+      : value_(value), layout_(value.bytes), most_bytes_(most_bytes) {}
+  BloomEditor(const BloomEditor&) = delete;
+  BloomEditor& operator=(const BloomEditor&) = delete;
+
+  // Makes an empty value a filter. Returns the error reply, or "".
+  std::string_view Create(const BloomShape& shape);
+  // The other functions need a layer. The counts here lack those of an atomic block; ItemsIn has
+  // them.
+  const cluster::BloomLayout& layout() const { return layout_; }
+  uint64_t ItemsIn(const cluster::BloomLayer& layer) const;
+  uint64_t Items() const;
+
+  bool MayHave(std::string_view item) const { return MayHave(HashOf(item)); }
+  // Returns whether the item is new, or the error reply.
+  std::expected<bool, std::string_view> Add(std::string_view item);
+  void Write(uint64_t offset, std::string_view bytes);
+  cluster::Change TakeChange();
+
+ private:
+  struct Hash {
+    uint64_t first;
+    uint64_t step;
+
+    uint64_t BitIn(const cluster::BloomLayer& layer, uint64_t i) const {
+      return (first + i * step) % layer.bits;
+    }
+  };
+
+  static Hash HashOf(std::string_view item);
+  bool MayHave(Hash hash) const;
+  void Prefetch(Hash hash) const;
+  std::string_view AddLayer(uint64_t capacity, double error);
+  void Read(uint64_t offset, std::span<char> part) const;
+  uint8_t ByteAt(uint64_t offset) const;
+  void CopyWhole();
+
+  cluster::Value value_;
+  cluster::BloomLayout layout_;
+  uint64_t most_bytes_;
+  // The changes are in one of these two. `value_` shows the copy, if there is one.
+  cluster::Splices splices_;
+  std::string copy_;
+  uint64_t added_ = 0;
+};
+
+}  // namespace cartwheel::server
