@@ -26,6 +26,7 @@ APPLICATIONS: list[tuple[str, ...]] = [
     ("rq", "rq-jobs.py"),
     ("symfony-messenger", "symfony-messenger.php"),
     ("node-redis-cache", "node-redis-cache.mjs"),
+    ("redis-om", "redis-om.mjs"),
     ("bee-queue", "bee-queue.mjs"),
     ("bottleneck", "bottleneck.mjs"),
     ("symfony-locks-and-tags", "symfony-locks-and-tags.php"),

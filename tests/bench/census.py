@@ -98,8 +98,8 @@ def rows_of(shape, nodes, clients, options):
     smaller = {}
     for items in options.items if cases else []:
         print(f"{shape.name}, {items:,} items, nodes: {nodes}", file=sys.stderr, flush=True)
-        for client in clients:
-            client.fill(shape, items)
+        for client, data in zip(clients, (shape, shape.for_peer or shape)):
+            client.fill(data, items)
         for case, in_block in ((case, in_block) for case in cases for in_block in forms_of(case)):
             row = Row(f"{shape.name}: {operations_of(case, False)[0]}", nodes, in_block, items)
             if items == options.items[-1]:

@@ -29,6 +29,8 @@ class Shape:
     lines: str
     at_once: int = 500
     then: str = ""  # runs once on the filled data
+    first: str = ""  # runs once before that
+    for_peer: "Shape | None" = None  # the data of a peer, which lacks this type
 
     @property
     def cases(self):
@@ -255,6 +257,49 @@ SHAPES = [
         GEOSEARCH k FROMMEMBER m{i} BYBOX 1 1 km ASC COUNT 10
         GEOSEARCHSTORE d k FROMMEMBER m{i} BYRADIUS 10 m
         GEOADD k 13.{n} 52.{i} m{i}"""),
+    Shape("JSON object", "JSON.SET {key}", "$.f{i} {i}", at_once=1, first="JSON.MSET k $ {{}} j $ {{}}",
+          then='JSON.MSET j $.s "" j $.t true', for_peer=Shape("", "HSET {key}", "f{i} {i}", ""), lines="""
+        JSON.GET k $.f{i} | HGET k f{i}
+        JSON.GET k | HGETALL k
+        JSON.MGET k j $.f{i} | HGET k f{i}; HGET j f{i}
+        JSON.TYPE k $.f{i} | HEXISTS k f{i}
+        JSON.RESP k $.f{i} | HGET k f{i}
+        JSON.STRLEN j $.s | HSTRLEN j f0
+        JSON.OBJLEN k | HLEN k
+        JSON.OBJKEYS k | HKEYS k
+        DYN.JSONCHECK k $.f{i} 1 | HGET k f{i}
+        JSON.NUMINCRBY k $.f{i} 1 | HINCRBY k f{i} 1
+        JSON.NUMMULTBY k $.f{i} -1 | HINCRBY k f{i} 1
+        JSON.TOGGLE j $.t | HINCRBY j t 1
+        JSON.SET k $.f{i} {n} | HSET k f{i} {n}
+        JSON.SET d $ {{"a":{n},"b":"x","c":[1,2]}} | DEL d; HSET d a {n} b x c0 1 c1 2
+        JSON.MSET k $.f{i} {n} j $.f{i} {n} | HSET k f{i} {n}; HSET j f{i} {n}
+        JSON.MERGE k $ {{"f{i}":{n}}} | HSET k f{i} {n}
+        JSON.STRAPPEND j $.s "x"; JSON.SET j $.s "y" | HSET j s yx; HSET j s y
+        JSON.CLEAR k $.f{i}; JSON.SET k $.f{i} 1 | HSET k f{i} 0; HSET k f{i} 1
+        JSON.DEL k $.f{i}; JSON.SET k $.f{i} 1 | HDEL k f{i}; HSET k f{i} 1
+        JSON.FORGET k $.f{i}; JSON.SET k $.f{i} 1 | HDEL k f{i}; HSET k f{i} 1"""),
+    Shape("JSON array", "JSON.ARRAPPEND {key} $.a", "{i}", first='JSON.MSET k $ {{"a":[]}} j $ {{"a":[]}}',
+          for_peer=Shape("", "RPUSH {key}", "{i}", ""), lines="""
+        JSON.GET k $.a[{i}] | LINDEX k {i}
+        JSON.ARRLEN k $.a | LLEN k
+        JSON.ARRINDEX k $.a {i} | LPOS k {i}
+        JSON.ARRAPPEND k $.a 1; JSON.ARRPOP k $.a | RPUSH k 1; RPOP k
+        JSON.ARRPOP k $.a 0; JSON.ARRAPPEND k $.a 1 | LPOP k; RPUSH k 1
+        JSON.ARRINSERT k $.a 0 1; JSON.ARRPOP k $.a | LPUSH k 1; RPOP k
+        JSON.ARRTRIM k $.a 1 -1; JSON.ARRAPPEND k $.a 1 | LTRIM k 1 -1; RPUSH k 1"""),
+    Shape("Bloom filter", "BF.MADD {key}", "{i}", first="BF.RESERVE k 0.01 {size}0",
+          for_peer=Shape("", "SADD {key}", "m{i}", ""), lines="""
+        BF.EXISTS k {i} | SISMEMBER k m{i}
+        BF.MEXISTS k {i} {n} | SMISMEMBER k m{i} m{n}
+        BF.CARD k | SCARD k
+        BF.INFO k ITEMS | SCARD k
+        BF.SCANDUMP k 0 | SRANDMEMBER k
+        BF.ADD k {n} | SADD k m{n}
+        BF.MADD k {n} a{n} | SADD k m{n} a{n}
+        BF.INSERT k NOCREATE ITEMS {n} | SADD k m{n}
+        BF.RESERVE d 0.01 100; DEL d | SETBIT d 1151 1; DEL d
+        BF.LOADCHUNK j 9 {n} | SETRANGE d 0 {n}"""),
     Shape("HyperLogLog", "PFADD {key}", "{key}{i}", """
         PFCOUNT k
         PFCOUNT k j
@@ -301,7 +346,7 @@ LEFT_OUT = {
     "it leaves no data for the next operation": ["FLUSHALL", "FLUSHDB", "SWAPDB"],
     "it works on no data": ["SSUBSCRIBE", "SUNSUBSCRIBE", "FUNCTION DELETE", "FUNCTION FLUSH", "FUNCTION LOAD",
                             "FUNCTION RESTORE"],
-    "it is for debugging": ["PFDEBUG", "DYN.KEYINFO"],
+    "it is for debugging": ["PFDEBUG", "DYN.KEYINFO", "BF.DEBUG", "JSON.DEBUG"],
     "it needs another maxmemory-policy": ["OBJECT FREQ"],
     "no peer has anything like it": ["DYN.DEL", "DYN.EXTEND"],
 }

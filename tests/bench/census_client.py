@@ -45,6 +45,7 @@ class Client:
         self.items = items
         self.run("FLUSHALL")
         self._name_anew(b"k", b"j")
+        self.run(shape.first or "PING")
         for key in "kj":
             commands = []
             for first in range(0, items, shape.at_once):

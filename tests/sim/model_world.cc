@@ -31,10 +31,10 @@ constexpr int64_t kLoneReadsEndUs = 250'000;
 constexpr uint64_t kLongestResendUs = 60'000;
 constexpr int64_t kLongestRepairUs = 180 * kSecond;
 
-// In a pattern S, C, L, E, Z, H and X are keys of strings, counters, lists, sets, sorted sets,
-// hashes and streams, a new choice each; V is a new value, M one of a few members, and I of a few
-// ids.
-constexpr std::string_view kKinds = "SCLEZHX";
+// In a pattern S, C, L, E, Z, H, X, J and B are keys of strings, counters, lists, sets, sorted
+// sets, hashes, streams, documents and Bloom filters, a new choice each; V is a new value, M one of
+// a few members, and I of a few ids.
+constexpr std::string_view kKinds = "SCLEZHXJB";
 constexpr size_t kKeysOfKind = 3;
 const Patterns kOnOneKey = {"SET S V",
                             "APPEND S V",
@@ -69,13 +69,29 @@ const Patterns kOnOneKey = {"SET S V",
                             "XREADGROUP GROUP g M COUNT 2 STREAMS X >",
                             "XACK X g I I",
                             "XDEL X I",
-                            "XINFO GROUPS X"};
-const Patterns kOnSeveralKeys = {"COPY S S REPLACE",     "COPY L L REPLACE", "RENAME S S",
-                                 "RENAME E E",           "MSETNX S V S V",   "MSET S V S V",
-                                 "MGET S S S",           "DEL S L E Z",      "BITOP OR S S S",
-                                 "LMOVE L L LEFT RIGHT", "LMPOP 2 L L LEFT", "SMOVE E E M",
-                                 "SUNIONSTORE E E E",    "SUNION E E",       "ZUNIONSTORE Z 2 Z Z",
-                                 "EXISTS S L E Z",       "COPY X X REPLACE", "RENAME H H"};
+                            "XINFO GROUPS X",
+                            R"(JSON.SET J $ {"a":[1,{"n":2}],"n":0})",
+                            R"(JSON.MERGE J $ {"a":[],"o":{"n":1}})",
+                            "JSON.SET J M [[0,1,2,3,4,5,6,7,8,9],[0,1,2,3,4,5,6,7,8,9]]",
+                            "JSON.ARRINSERT J $..* 0 3 4",
+                            "JSON.ARRPOP J $.a",
+                            "JSON.NUMINCRBY J $..n 1",
+                            "JSON.DEL J M",
+                            "JSON.GET J",
+                            "BF.INSERT B CAPACITY 2 ITEMS M M",
+                            "BF.INSERT B CAPACITY 4000 ITEMS M",
+                            "BF.MEXISTS B M M M"};
+const Patterns kOnSeveralKeys = {"COPY S S REPLACE",    "COPY L L REPLACE",
+                                 "RENAME S S",          "RENAME E E",
+                                 "MSETNX S V S V",      "MSET S V S V",
+                                 "MGET S S S",          "DEL S L E Z",
+                                 "BITOP OR S S S",      "LMOVE L L LEFT RIGHT",
+                                 "LMPOP 2 L L LEFT",    "SMOVE E E M",
+                                 "SUNIONSTORE E E E",   "SUNION E E",
+                                 "ZUNIONSTORE Z 2 Z Z", "EXISTS S L E Z",
+                                 "COPY X X REPLACE",    "RENAME H H",
+                                 "RENAME J J",          "COPY B B REPLACE",
+                                 "JSON.MGET J J J $.n", "JSON.MSET J $.n 5 J $.o {}"};
 // They write again what they have read.
 const Patterns kRewrites = {"APPEND S V",       "EXPIRE S 100000", "SETRANGE S 1 V",
                             "COPY S S REPLACE", "RENAME S S",      "GETEX S EX 100000"};
@@ -562,6 +578,8 @@ class World {
       case 'Z': return {"ZRANGE", key, "0", "-1", "WITHSCORES"};
       case 'H': return {"HGETALL", key};
       case 'X': return {"XRANGE", key, "-", "+"};
+      case 'J': return {"JSON.GET", key};
+      case 'B': return {"DUMP", key};
       default: return {"GET", key};
     }
   }

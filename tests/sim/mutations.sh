@@ -46,9 +46,10 @@ look_in_seeds() {  # a mutation, and the options
     keeps-received-of-lost | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
     runs-before-caught-up | writes-at-any-owner) runs=('--model --nodes 3 --seeds 500') ;;
+    shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
     *-past-horizon | forwards-one-keys-session | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
-    answers-dirty-reads) runs=('--spanning --nodes 5 --seeds 200') ;;
+    answers-dirty-reads | freezes-unsettled) runs=('--spanning --nodes 5 --seeds 200') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <iterator>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -26,6 +27,13 @@ Words Joined(Words first, const Words& second) {
   return first;
 }
 
+Words WithItem(Words words, const std::string& item) {
+  for (std::string& word : words) {
+    if (const size_t at = word.find('%'); at != std::string::npos) word.replace(at, 1, item);
+  }
+  return words;
+}
+
 resp::Reply ReadAlone(Caller& caller, const Words& words) {
   return caller.Call(Joined({"DYN.QUORUM", "R", "1"}, words));
 }
@@ -34,19 +42,35 @@ resp::Reply ReadAlone(Caller& caller, const Words& words) {
 
 const std::vector<RegionLedger::Kind>& RegionLedger::Kinds() {
   static const std::vector<Kind> kKinds = {
-      {"set", {"SADD", "set"}, {"SREM", "set"}, {"SMEMBERS", "set"}},
-      {"zset", {"ZADD", "zset", "1"}, {"ZREM", "zset"}, {"ZRANGE", "zset", "0", "-1"}},
-      {"hash", {"HSET", "hash"}, {"HDEL", "hash"}, {"HKEYS", "hash"}},
-      {"list", {"RPUSH", "list"}, {}, {"LRANGE", "list", "0", "-1"}}};
+      {"set", {"SADD", "set", "%"}, {"SREM", "set", "%"}, {"SMEMBERS", "set"}},
+      {"zset", {"ZADD", "zset", "1", "%"}, {"ZREM", "zset", "%"}, {"ZRANGE", "zset", "0", "-1"}},
+      {"hash", {"HSET", "hash", "%", "v"}, {"HDEL", "hash", "%"}, {"HKEYS", "hash"}},
+      {"list", {"RPUSH", "list", "%"}, {}, {"LRANGE", "list", "0", "-1"}},
+      {"members",
+       {"JSON.MERGE", "document", "$", R"({"a":{"b":{"%":[1]}}})"},
+       {"JSON.DEL", "document", "$.a.b.%"},
+       {"JSON.OBJKEYS", "document", ".a.b"}},
+      {"elements",
+       {"JSON.ARRAPPEND", "document", ".elements", R"("%")"},
+       {"JSON.DEL", "document", "$.elements[?(@=='%')]"},
+       {"JSON.RESP", "document", ".elements"}},
+      {"growing",
+       {"BF.INSERT", "growing", "CAPACITY", "4", "ERROR", "1e-12", "ITEMS", "%"},
+       {},
+       {"BF.MEXISTS", "growing"}},
+      {"spliced",
+       {"BF.INSERT", "spliced", "CAPACITY", "600", "ERROR", "1e-12", "ITEMS", "%"},
+       {},
+       {"BF.MEXISTS", "spliced"}}};
   return kKinds;
 }
 
 // ---- commands
 
 RegionLedger::Command RegionLedger::Next(size_t region) {
-  const uint64_t dice = random_.Below(100);
+  const uint64_t dice = random_.Below(140);
   if (dice < 15) return ChangeString(region);
-  if (dice < 55) return ChangeCollection(region);
+  if (dice < 55 || dice >= 100) return ChangeCollection(region);
   if (dice < 75) return Increment(region);
   if (dice < 78) return {{"PFADD", "hll", NewName()}, Needs::kOwnRegion, [](const resp::Reply&) {}};
   return dice < 83 ? Pop() : Lock();
@@ -96,11 +120,9 @@ RegionLedger::Command RegionLedger::ChangeCollection(size_t region) {
   Items& items = collections_[kind.key];
   const auto there = kind.remove.empty() || random_.Percent(50) ? items.end() : AnyThere(items);
   if (there != items.end())
-    return Remove(there->second, region, Joined(kind.remove, {there->first}));
+    return Remove(there->second, region, WithItem(kind.remove, there->first));
   const std::string name = NewName();
-  Words words = Joined(kind.add, {name});
-  if (words[0] == "HSET") words.emplace_back("v");
-  return Add(items[name], region, std::move(words));
+  return Add(items[name], region, WithItem(kind.add, name));
 }
 
 RegionLedger::Command RegionLedger::Increment(size_t region) {
@@ -197,9 +219,13 @@ void RegionLedger::CheckCollection(const Kind& kind, Caller& caller, Violations&
   const auto items = collections_.find(kind.key);
   if (items == collections_.end()) return;
   std::multiset<std::string> shown;
-  for (const resp::Reply& element : ReadAlone(caller, kind.read).elements)
-    shown.insert(element.text);
-  size_t may_miss = kind.remove.empty() ? uncertain_pops_ : 0;
+  const bool is_filter = kind.read[0] == "BF.MEXISTS";
+  Words read = kind.read;
+  if (is_filter) std::ranges::copy(std::views::keys(items->second), std::back_inserter(read));
+  const std::vector<resp::Reply> elements = ReadAlone(caller, read).elements;
+  for (size_t i = 0; i < elements.size(); ++i)
+    shown.insert(is_filter && elements[i].integer == 1 ? read[2 + i] : elements[i].text);
+  size_t may_miss = kind.read[1] == "list" ? uncertain_pops_ : 0;
   for (const auto& [name, item] : items->second) {
     const size_t times = shown.count(name);
     if (times > (item.fate == Fate::kGone ? 0U : 1U))

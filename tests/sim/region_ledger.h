@@ -27,6 +27,8 @@ class RegionLedger {
 
   explicit RegionLedger(uint64_t seed) : random_(seed) {}
 
+  // All regions must have this write before the first other command.
+  static Caller::Words First() { return {"JSON.SET", "document", "$", R"({"elements":[]})"}; }
   Command Next(size_t region);
   // What the region has done may not have reached the others, unless its client waited for that.
   void LoseRegion(size_t region, bool was_home);
@@ -50,7 +52,7 @@ class RegionLedger {
   };
   struct Kind {
     const char* key;
-    Caller::Words add;     // the item follows
+    Caller::Words add;     // the item stands for the %
     Caller::Words remove;  // likewise
     Caller::Words read;
   };

@@ -28,6 +28,7 @@ class RegionWorld {
     cluster_.network().SetResentAfter(kLongestResendUs);
     cluster_.network().SetRegions(region_of_, round_trip_us_ / 2);
     AwaitSettled("the cluster forms");
+    Operate(0, RegionLedger::First());
     if (grows_) AddRegion();
     for (int i = 0; i < 2 && is_sound(); ++i) (this->*AnyEpisode())();
     if (is_sound() && random_.Percent(15)) random_.Percent(75) ? DestroyRegion() : RemoveRegion();
@@ -213,7 +214,8 @@ class RegionWorld {
     for (int i = 0; i < 100; ++i) {
       reply = Caller(cluster_, host).Call(words);
       Pass(2 * round_trip_us_ + 200'000);
-      if (reply.text == "OK") return cluster_.Tell("the operator has said CLUSTER " + words[1]);
+      if (reply.text == "OK")
+        return cluster_.Tell("the operator has said " + words[0] + ' ' + words[1]);
     }
     Fail("an operator's command is taken", words[1] + ": " + reply.text);
   }
