@@ -10,7 +10,10 @@ namespace cartwheel::server {
 namespace {
 
 // They decide what a command does, which should not depend on the node that runs it.
-constexpr std::string_view kSharedOptions[] = {"dyn-decide-locally",
+constexpr std::string_view kSharedOptions[] = {"bf-error-rate",
+                                               "bf-expansion-factor",
+                                               "bf-initial-size",
+                                               "dyn-decide-locally",
                                                "dyn-r",
                                                "dyn-w",
                                                "dyn-read-only",
@@ -20,6 +23,9 @@ constexpr std::string_view kSharedOptions[] = {"dyn-decide-locally",
                                                "hash-max-listpack-entries",
                                                "hash-max-listpack-value",
                                                "hll-sparse-max-bytes",
+                                               "json.dialect",
+                                               "json.max-document-size",
+                                               "json.max-path-limit",
                                                "lua-time-limit",
                                                "notify-keyspace-events",
                                                "stream-node-max-bytes",

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
-#include <cstdlib>
 
 namespace cartwheel::server {
 namespace {
@@ -11,6 +10,17 @@ namespace {
 double RoundedTo(FloatFormat format, double number) {
   const int unit = std::max(std::ilogb(number), 1 - format.most_exponent) + 1 - format.precision;
   return std::ldexp(std::nearbyint(std::ldexp(number, -unit)), unit);
+}
+
+// For a number that no double holds: whether it is too large, and not too small.
+bool IsHuge(std::string_view text) {
+  const std::string_view digits = text.substr(0, text.find_first_of("eE"));
+  std::string_view exponent = digits.size() == text.size() ? "0" : text.substr(digits.size() + 1);
+  if (exponent.starts_with('+')) exponent.remove_prefix(1);
+  const auto point = static_cast<int64_t>(std::min(digits.find('.'), digits.size()));
+  const auto first = static_cast<int64_t>(digits.find_first_not_of("-0."));
+  const auto power = JsonIntegerIn(exponent);
+  return power ? *power > first - point : !exponent.starts_with('-');
 }
 
 }  // namespace
@@ -23,8 +33,9 @@ std::optional<int64_t> JsonIntegerIn(std::string_view text) {
 
 double JsonDoubleIn(std::string_view text) {
   double number = 0;
-  const bool fits = std::from_chars(text.begin(), text.end(), number).ec == std::errc();
-  return fits ? number : std::strtod(std::string(text).c_str(), nullptr);
+  if (std::from_chars(text.begin(), text.end(), number).ec != std::errc::result_out_of_range)
+    return number;
+  return std::copysign(IsHuge(text) ? HUGE_VAL : 0.0, text.starts_with('-') ? -1.0 : 1.0);
 }
 
 // A long double holds each integer of 64 bits, also those without a sign.

@@ -80,7 +80,7 @@ void BloomEditor::Prefetch(Hash hash) const {
 
 std::expected<bool, std::string_view> BloomEditor::Add(std::string_view item) {
   // A copy of so many bytes costs as much as an item's splices.
-  constexpr uint64_t kBytesForSplices = 2048;
+  constexpr uint64_t kBytesForSplices = 4096;
   const Hash hash = HashOf(item);
   Prefetch(hash);
   if (MayHave(hash)) return false;

@@ -218,13 +218,10 @@ Violations RegionLedger::CheckKeys(Caller& caller) const {
 void RegionLedger::CheckCollection(const Kind& kind, Caller& caller, Violations& found) const {
   const auto items = collections_.find(kind.key);
   if (items == collections_.end()) return;
+  if (kind.read[0] == "BF.MEXISTS") return CheckFilter(kind, caller, found);
   std::multiset<std::string> shown;
-  const bool is_filter = kind.read[0] == "BF.MEXISTS";
-  Words read = kind.read;
-  if (is_filter) std::ranges::copy(std::views::keys(items->second), std::back_inserter(read));
-  const std::vector<resp::Reply> elements = ReadAlone(caller, read).elements;
-  for (size_t i = 0; i < elements.size(); ++i)
-    shown.insert(is_filter && elements[i].integer == 1 ? read[2 + i] : elements[i].text);
+  for (const resp::Reply& element : ReadAlone(caller, kind.read).elements)
+    shown.insert(element.text);
   size_t may_miss = kind.read[1] == "list" ? uncertain_pops_ : 0;
   for (const auto& [name, item] : items->second) {
     const size_t times = shown.count(name);
@@ -234,6 +231,20 @@ void RegionLedger::CheckCollection(const Kind& kind, Caller& caller, Violations&
     if (may_miss == 0) found.push_back({"G2 no acknowledged write is lost", kind.key, name});
     if (may_miss > 0) --may_miss;
   }
+}
+
+// A filter may show an item that nobody has added, but only few of them.
+void RegionLedger::CheckFilter(const Kind& kind, Caller& caller, Violations& found) const {
+  for (const auto& [name, item] : collections_.at(kind.key)) {
+    if (item.fate == Fate::kThere && ReadAlone(caller, {"BF.EXISTS", kind.key, name}).integer != 1)
+      found.push_back({"G2 no acknowledged write is lost", kind.key, name});
+  }
+  Words others = kind.read;
+  for (int i = 0; i < 200; ++i) others.push_back("other" + std::to_string(i));
+  const auto shown =
+      std::ranges::count(ReadAlone(caller, others).elements, 1, &resp::Reply::integer);
+  if (shown > 30)
+    found.push_back({"a filter seldom errs", kind.key, std::to_string(shown) + " of 200"});
 }
 
 Violations RegionLedger::CheckDecisions() const {

@@ -68,6 +68,7 @@ class RegionLedger {
   Command Lock();
   Items::iterator AnyThere(Items& items);
   void CheckCollection(const Kind& kind, Caller& caller, Violations& found) const;
+  void CheckFilter(const Kind& kind, Caller& caller, Violations& found) const;
 
   Random random_;
   int64_t order_ = 0;

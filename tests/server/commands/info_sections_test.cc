@@ -49,8 +49,9 @@ TEST(Info, SectionsComeInOrderOnce) {
   EXPECT_THAT(Titles(InfoOf(redis, "keyspace CLUSTER server cluster")),
               ElementsAre("Server", "Cluster", "Keyspace"));
   EXPECT_EQ(InfoOf(redis, "foo"), "");
-  EXPECT_EQ(InfoOf(redis, "cluster modules"),
-            "# Modules\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n");
+  EXPECT_THAT(InfoOf(redis, "cluster modules"),
+              testing::MatchesRegex(
+                  "# Modules\r\n(module:[^\r]*\r\n){2}\r\n# Cluster\r\ncluster_enabled:0\r\n"));
 }
 
 TEST(Info, IsAVerbatimStringInResp3) {

@@ -74,8 +74,7 @@ TEST_P(Corners, AnExpiredKeyDoesNotCountAfterAFlush) {
 }
 
 TEST_P(Corners, AnOptionThatIsSetAtTheStartTakesTheValueThatItHas) {
-  EXPECT_EQ(Say({"CONFIG SET databases 16", "CONFIG SET databases 8", "MODULE LIST"}),
-            "OK -ERR []");
+  EXPECT_EQ(Say({"CONFIG SET databases 16", "CONFIG SET databases 8"}), "OK -ERR");
 }
 
 TEST_P(Corners, ALibraryCanTakeANameThatAnotherHasGivenUp) {

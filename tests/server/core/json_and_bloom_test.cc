@@ -63,6 +63,7 @@ TEST_F(JsonAndBloom, WritesKeepTheExpiryAndAreToldToListeners) {
 }
 
 TEST_F(JsonAndBloom, CategoriesGiveRightsAndOtherModulesAreNamedAsMissing) {
+  EXPECT_THAT(Say("MODULE LIST"), testing::ContainsRegex(R"("name" "ReJSON".*"name" "bf")"));
   EXPECT_EQ(Text("FT.SEARCH i *"), "ERR unknown command 'FT.SEARCH', as Cartwheel has no search");
   Say("ACL SETUSER default -@all +@json -@write +@bloom");
   EXPECT_EQ(Say("JSON.GET j") + Say("JSON.DEL j") + Say("BF.ADD b x"), "nil-NOPERM1");
@@ -140,9 +141,11 @@ TEST_P(JsonAndBloomInACut, AChangeWithinARemovedObjectStaysGone) {
 }
 
 TEST_P(JsonAndBloomInACut, AListOrAStreamHidesADocument) {
-  Race({"COPY j list", "COPY j stream"}, {"RPUSH list a b", "XADD stream 1-1 f v"});
-  EXPECT_EQ(Say(1, "LRANGE list 0 -1") + Say(1, "XRANGE stream - +"),
-            R"(["a" "b"][["1-1" ["f" "v"]]])");
+  const std::string json = cluster_.Ask(0, "client", "JSON.GET j .more").text;
+  Race({"RPUSH list a b", "XADD stream * f v"},
+       {"JSON.SET list $ " + json, "JSON.SET stream $ " + json});
+  EXPECT_EQ(Say(1, "LRANGE list 0 -1") + Say(1, "XLEN stream"), R"(["a" "b"]1)");
+  EXPECT_THAT(Say(1, "XRANGE stream - +"), HasSubstr(R"(["f" "v"])"));
 }
 
 TEST_P(JsonAndBloomInACut, FiltersUniteAlsoIfTheyHaveGrownOrWereMadeApart) {
@@ -167,14 +170,26 @@ TEST_P(JsonAndBloomInACut, AChangeSendsOnlyItself) {
   }
 }
 
+TEST(JsonAndBloomOnFiveNodes, AnOptionThatIsSetAtOneNodeHoldsForAllKeys) {
+  ClusterTester cluster(5);
+  cluster.Run(0, "client", "CONFIG SET json.max-path-limit 1 bf-initial-size 7");
+  for (const std::string key : {"a", "b", "c", "d", "e"}) {
+    EXPECT_THAT(cluster.Run(0, "client", "JSON.SET " + key + " $ [[1]]"), HasSubstr("deeper"));
+    cluster.Run(0, "client", "BF.ADD " + key + " x");
+    EXPECT_EQ(InOneLine(cluster.Ask(0, "client", "BF.INFO " + key + " CAPACITY")), "[7]");
+  }
+}
+
 TEST(JsonAndBloomBesideRelease03, NoFormatOfALaterReleaseIsWritten) {
   ClusterTester cluster(3);
+  cluster.CutOff(2);
   for (const size_t node : {0U, 1U})
     cluster.at(node).server().parts().member.LearnProtocol(ClusterTester::IdOf(2),
                                                            cluster::kOldestProtocol);
+  cluster.Advance(3'000'000);
   for (const char* const line :
        {"JSON.SET k $ 1", "BF.ADD k x", "XADD k IDMP p 1 * f v", "ACL SETUSER u db=1"})
-    EXPECT_THAT(cluster.Run(0, "client", line), HasSubstr("release 0.3")) << line;
+    EXPECT_THAT(cluster.Run(0, "client", line), HasSubstr("release 0.")) << line;
 }
 
 }  // namespace

@@ -273,15 +273,17 @@ TEST_P(MomentInFailure, AnotherOwnerGoesOnWithinALargeCollection) {
 
 // One owner has a write that the others lack, so it is the only source of that partition.
 TEST_P(MomentInFailure, AnExportTakesAnotherMomentWhenItsOnlySourceIsLost) {
-  nodes_.Ask(0, "SET k first");
   const std::vector<size_t> nodes = nodes_.cluster().NodesFor("k");
   nodes_.at(nodes[2]).server().parts().replica.vnodes().Mint(cluster::PartitionOfKey("k"));
+  nodes_.Ask(0, "SET k first");
+  nodes_.Advance(20'000);
   MomentExport keys(nodes_.MomentsAt(nodes[4]).post());
   RdbWriter rdb({EncodingsOf(Config())}, EncodeFunctionsDump({}));
   Progress progress("exporting", 0);
   for (int step = 0; !rdb.is_done(); ++step) {
     ASSERT_EQ(keys.Work(rdb, progress, nodes_.at(nodes[4]).now()), "");
     if (step == 3) {  // the moment is taken
+      nodes_.cluster().Cut(nodes[2], nodes[4]);
       nodes_.cluster().CutOff(nodes[2]);
       nodes_.Ask(nodes[0], "SET k second");
     }
