@@ -10,6 +10,7 @@ import argparse
 import itertools
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 
@@ -134,10 +135,16 @@ class Load(threading.Thread):
 
 def check_export(server, load):
     """Beside release 0.3 there are no moments, and an export scans the keys."""
-    items = [read[2] for read, _ in list(load.items) if read[0] == "HGET"]
-    file = subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", "-"], capture_output=True, timeout=60).stdout
-    if not all(item.encode() in file for item in ["count", *items]):
-        load.errors.append(f"{server.name}: its RDB file is not whole")
+    written = load.keys + load.items
+    copy = Server("the copy", server.command[:1])
+    try:
+        with tempfile.NamedTemporaryFile() as file:
+            subprocess.run(["redis-cli", "-p", str(server.port), "--rdb", file.name], capture_output=True, timeout=60)
+            imported = copy.call("DYN.IMPORT", "FILE", file.name)
+        if any(copy.call(*read) != reply for read, reply in written):
+            load.errors.append(f"{server.name}: its RDB file is not whole: {imported}")
+    finally:
+        copy.stop()
 
 
 def upgrade_and_go_back(system, options):
