@@ -47,7 +47,8 @@ class JsonDocument {
 
   // Counts work, in steps that take about as long as a look at one value. Returns ok().
   bool Spend(uint64_t steps) {
-    if ((steps_ += steps) > kFreeSteps + kStepsOfItem * size_) [[unlikely]]
+    steps_ += steps;
+    if (steps_ > kFreeSteps + kStepsOfItem * size_) [[unlikely]]
       FailForWork();
     return ok();
   }

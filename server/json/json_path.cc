@@ -119,8 +119,9 @@ class PathParser {
     for (size_t i = 0; i < text.size(); ++i) {
       if (text[i] == '"') {
         json += '\\';
-      } else if (text[i] == '\\' && text[++i] != '\'') {
-        json += std::string_view(R"("\/bfnrtu)").contains(text[i]) ? "\\" : "\\\\";
+      } else if (text[i] == '\\') {
+        if (text[++i] != '\'')
+          json += std::string_view(R"("\/bfnrtu)").contains(text[i]) ? "\\" : "\\\\";
       }
       json += text[i];
     }
@@ -201,7 +202,7 @@ JsonPath::JsonPath(std::string_view path, const JsonRules& rules)
 
 bool JsonPath::IsLegacy(std::string_view path, const JsonRules& rules) {
   return !path.starts_with('$') ||
-         !(path.size() == 1 || path[1] == '.' || path[1] == '[' || rules.is_of_valkey);
+         (path.size() > 1 && path[1] != '.' && path[1] != '[' && !rules.is_of_valkey);
 }
 
 bool JsonPath::has_descent() const {

@@ -79,7 +79,7 @@ size_t ConflictLog::NoteItem(const cluster::KeyRef& ref, const cluster::ItemSibl
     heads.push_back({.value_dot = version.dot, .hlc = version.hlc, .bytes = version.value.size()});
   }
   return Note(item.was_replaced ? ConflictKind::kSuperseded : ConflictKind::kHidden, ref, heads,
-              now_ms, max_entries, *name);
+              now_ms, max_entries, name);
 }
 
 void ConflictLog::WarnOfSiblings(const cluster::KeyRef& ref, size_t siblings, int64_t now_us) {
