@@ -6,7 +6,7 @@
 namespace cartwheel::server {
 namespace {
 
-constexpr int64_t kSlicePeriodUs = 500;  // at least
+constexpr int64_t kSlicePeriodUs = 250;  // at least
 
 }  // namespace
 
@@ -31,7 +31,7 @@ std::optional<std::string> Upload::Read(Now now) {
   return error.empty() ? std::nullopt : std::optional(std::move(error));
 }
 
-// A node reads some 150 bytes in a microsecond. A slice grows with the time that the last answer
+// A node reads 30 to 150 bytes a microsecond. A slice grows with the time that the last answer
 // has taken, so it delays clients by a fraction of what their turns take anyway. The pause behind
 // it frees the core for other processes. Slices also grow as time passes: changes must keep up with
 // any load, and all nodes keep old records while a full backup lasts.

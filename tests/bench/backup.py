@@ -41,7 +41,7 @@ def latencies(node, keys, clients):
     while (p99s := [p99_ms(node, *load) for load in loads]) and backup.is_alive():
         within.append(p99s)
     without += [[p99_ms(node, *load) for load in loads] for _ in range(3)]
-    return [f"{statistics.median(a):.2f}, {statistics.median(b):.2f} ms" for a, b in zip(zip(*without), zip(*within))]
+    return [f"{statistics.median(a):.3f}, {statistics.median(b):.3f} ms" for a, b in zip(zip(*without), zip(*within))]
 
 
 def measure(lab, count, keys, clients):
