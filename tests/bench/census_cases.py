@@ -329,6 +329,7 @@ SHAPES = [
         XAUTOCLAIM k g old 0 {i} COUNT 10
         XACK k g {i}-1; XCLAIM k g old 0 {i}-1 FORCE JUSTID
         XREADGROUP GROUP g old COUNT 1 CLAIM 0 STREAMS k > | XAUTOCLAIM k g old 0 0 COUNT 1
+        XIDMPRECORD k p {n} {i}-1 | XCLAIM k g other 0 {i}-1 JUSTID
         XSETID j {n}
         XADD j MAXLEN {size} {n} job x; XREADGROUP GROUP g c COUNT 1 STREAMS j >; XACK j g {n}
         XTRIM j MAXLEN ~ {size}; XADD j {n} job x
@@ -337,8 +338,7 @@ SHAPES = [
         XACKDEL k g IDS 1 {i}-1 | XACK k g {i}-1; XDEL k {i}-1
         XADD d 20261229120000-{n} job x
         XADD d IDMP p {n} MAXLEN {size} * job x | XADD d MAXLEN {size} * job x
-        XCFGSET j IDMP-DURATION 1; XCFGSET j IDMP-DURATION 2 | XGROUP SETID j g 0; XGROUP SETID j g $
-        XIDMPRECORD k p {n} {i}-1 | XCLAIM k g other 0 {i}-1 JUSTID"""),
+        XCFGSET j IDMP-DURATION 1; XCFGSET j IDMP-DURATION 2 | XGROUP SETID j g 0; XGROUP SETID j g $"""),
 ]
 
 # The commands on data that have no case, by their reason.
@@ -346,7 +346,8 @@ LEFT_OUT = {
     "it leaves no data for the next operation": ["FLUSHALL", "FLUSHDB", "SWAPDB"],
     "it works on no data": ["SSUBSCRIBE", "SUNSUBSCRIBE", "FUNCTION DELETE", "FUNCTION FLUSH", "FUNCTION LOAD",
                             "FUNCTION RESTORE"],
-    "it is for debugging": ["PFDEBUG", "DYN.KEYINFO", "BF.DEBUG", "JSON.DEBUG"],
+    "it is for debugging": ["PFDEBUG", "DYN.KEYINFO", "BF.DEBUG", "JSON.DEBUG DEPTH", "JSON.DEBUG FIELDS",
+                            "JSON.DEBUG MEMORY"],
     "it needs another maxmemory-policy": ["OBJECT FREQ"],
     "no peer has anything like it": ["DYN.DEL", "DYN.EXTEND"],
 }
