@@ -42,7 +42,7 @@ void Splicing::ApplyTo(std::string& value) const {
   WriteTo(value.data());
 }
 
-Splicing Splicing::InverseFor(std::string_view value) const {
+[[gnu::flatten]] Splicing Splicing::InverseFor(std::string_view value) const {
   Splicing inverse{.kept = kept, .splices = {}};
   inverse.splices.reserve(splices.size() + 1);
   const std::string_view staying = value.substr(0, kept);
@@ -60,8 +60,10 @@ void Splicing::EncodeTo(std::string& out) const {
   for (const Splice& splice : splices) most += 2 * kMostVarintBytes + splice.bytes.size();
   out.resize_and_overwrite(most, [&](char* first, size_t) {
     char* at = PutVarint(kept, first + before);
-    for (const auto& [offset, bytes] : splices)
-      at = std::ranges::copy(bytes, PutVarint(bytes.size(), PutVarint(offset, at))).out;
+    for (const auto& [offset, bytes] : splices) {
+      at = PutVarint(bytes.size(), PutVarint(offset, at));
+      at += bytes.copy(at, bytes.size());
+    }
     return static_cast<size_t>(at - first);
   });
 }

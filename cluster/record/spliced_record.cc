@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
+#include <vector>
 
 #include <xxhash.h>
 
@@ -115,13 +117,12 @@ storage::Splicing SplicingOf(const SplicedRecord& before, std::span<const storag
                              std::string_view head, std::string& scratch) {
   const size_t size = SizeAfter(before.value, splices);
   AppendEnd(DigestAfter(before, splices, size), head, scratch.assign(1, FirstByteFor(head)));
-  storage::Splicing splicing{.kept = kValueAt + before.value.size(), .splices = {}};
-  splicing.splices.reserve(splices.size() + 2);
-  splicing.splices.push_back({0, std::string_view(scratch).substr(0, kValueAt)});
-  for (const auto& [offset, bytes] : splices)
-    splicing.splices.push_back({kValueAt + offset, bytes});
-  splicing.splices.push_back({kValueAt + size, std::string_view(scratch).substr(kValueAt)});
-  return splicing;
+  std::vector<storage::Splice> all(splices.size() + 2);
+  all.front() = {0, std::string_view(scratch).substr(0, kValueAt)};
+  for (size_t i = 0; i < splices.size(); ++i)
+    all[i + 1] = {kValueAt + splices[i].offset, splices[i].bytes};
+  all.back() = {kValueAt + size, std::string_view(scratch).substr(kValueAt)};
+  return {.kept = kValueAt + before.value.size(), .splices = std::move(all)};
 }
 
 }  // namespace cartwheel::cluster

@@ -7,7 +7,7 @@ namespace cartwheel::cluster {
 
 // Each round writes the bytes up to the next splice. No splice grows at its front, since that would
 // move all of its bytes.
-void Splices::Write(uint64_t offset, std::string_view bytes) {
+[[gnu::flatten]] void Splices::Write(uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const auto next = by_offset_.upper_bound(offset);
     const std::string_view part =
@@ -54,7 +54,7 @@ uint64_t Splices::bytes() const {
   return sum;
 }
 
-std::vector<storage::Splice> Splices::List() const {
+[[gnu::flatten]] std::vector<storage::Splice> Splices::List() const {
   std::vector<storage::Splice> list;
   list.reserve(by_offset_.size());
   for (const auto& [offset, bytes] : by_offset_) list.push_back({offset, bytes});

@@ -56,48 +56,55 @@ BloomEditor::Hash BloomEditor::HashOf(std::string_view item) {
   return {first, cluster::MurmurHash64A(item, first)};
 }
 
-bool BloomEditor::MayHave(Hash hash) const {
-  for (const cluster::BloomLayer& layer : std::views::reverse(layout_.layers)) {
+bool BloomEditor::MayHave(std::string_view item) const {
+  return IsInAny({layout_.layers.data(), layout_.layers.size()}, HashOf(item));
+}
+
+bool BloomEditor::IsInAny(std::span<const cluster::BloomLayer> layers, Hash hash) const {
+  for (const cluster::BloomLayer& layer : std::views::reverse(layers)) {
     uint64_t i = 0;
-    for (; i < layer.hashes; ++i) {
-      const uint64_t bit = hash.BitIn(layer, i);
-      if ((ByteAt(layer.bits_at() + bit / 8) >> bit % 8 & 1) == 0) break;
-    }
+    while (i < layer.hashes && IsSet(hash.BitIn(layer, i))) ++i;
     if (i == layer.hashes) return true;
   }
   return false;
 }
 
-// A splice also hashes the bytes around it (spliced_record.h). So the cache misses overlap.
-void BloomEditor::Prefetch(Hash hash) const {
+// Looks at the last layer. A splice also hashes the bytes around it (spliced_record.h), so this
+// fetches them all first, and the cache misses overlap.
+void BloomEditor::FindUnset(Hash hash, Bits& unset) const {
   const cluster::BloomLayer& layer = layout_.layers.back();
+  unset.resize(layer.hashes, boost::container::default_init);
   for (uint64_t i = 0; i < layer.hashes; ++i) {
-    const uint64_t block = (layer.bits_at() + hash.BitIn(layer, i) / 8) & ~uint64_t{127};
+    unset[i] = hash.BitIn(layer, i);
+    const uint64_t block = unset[i] / 8 & ~uint64_t{127};
     for (const uint64_t at : {block, block + 64, block + 127})
       __builtin_prefetch(&value_.bytes[std::min(at, value_.bytes.size() - 1)]);
   }
+  const auto set = std::ranges::remove_if(unset, [this](uint64_t bit) { return IsSet(bit); });
+  unset.erase(set.begin(), set.end());
 }
 
 std::expected<bool, std::string_view> BloomEditor::Add(std::string_view item) {
   // A copy of so many bytes costs as much as an item's splices.
   constexpr uint64_t kBytesForSplices = 4096;
   const Hash hash = HashOf(item);
-  Prefetch(hash);
-  if (MayHave(hash)) return false;
+  Bits unset;
+  FindUnset(hash, unset);
+  if (unset.empty() || IsInAny({layout_.layers.data(), layout_.layers.size() - 1}, hash))
+    return false;
   if (const cluster::BloomLayer& last = layout_.layers.back(); ItemsIn(last) >= last.capacity) {
     const std::string_view error =
         layout_.expansion == 0 ? "ERR non scaling filter is full"
                                : AddLayer(last.capacity * layout_.expansion, last.error / 2);
     if (!error.empty()) return std::unexpected(error);
+    FindUnset(hash, unset);
   }
   if (value_.bytes.size() <= ++added_ * kBytesForSplices) CopyWhole();
-  cluster::BloomLayer& layer = layout_.layers.back();
-  for (uint64_t i = 0; i < layer.hashes; ++i) {
-    const uint64_t bit = hash.BitIn(layer, i);
-    const uint8_t before = ByteAt(layer.bits_at() + bit / 8);
-    const auto after = static_cast<char>(before | 1 << bit % 8);
-    if (static_cast<uint8_t>(after) != before) Write(layer.bits_at() + bit / 8, {&after, 1});
+  for (const uint64_t bit : unset) {
+    const auto byte = static_cast<char>(ByteAt(bit / 8) | 1 << bit % 8);
+    Write(bit / 8, {&byte, 1});
   }
+  cluster::BloomLayer& layer = layout_.layers.back();
   char items[sizeof(uint64_t)];
   cluster::StoreLittle<sizeof(items)>(layer.items = ItemsIn(layer) + 1, items);
   Write(layer.at, {items, sizeof(items)});
@@ -107,6 +114,10 @@ std::expected<bool, std::string_view> BloomEditor::Add(std::string_view item) {
 void BloomEditor::Read(uint64_t offset, std::span<char> part) const {
   cluster::ReadPart(value_, offset, part);
   splices_.WriteOver(offset, part);
+}
+
+inline bool BloomEditor::IsSet(uint64_t bit) const {
+  return (ByteAt(bit / 8) >> bit % 8 & 1) != 0;
 }
 
 inline uint8_t BloomEditor::ByteAt(uint64_t offset) const {

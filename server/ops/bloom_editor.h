@@ -2,8 +2,10 @@
 // those of Redis, so a filter that moves in or out answers alike.
 #pragma once
 
+#include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <expected>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -29,25 +31,28 @@ class BloomEditor {
   uint64_t ItemsIn(const cluster::BloomLayer& layer) const;
   uint64_t Items() const;
 
-  bool MayHave(std::string_view item) const { return MayHave(HashOf(item)); }
+  bool MayHave(std::string_view item) const;
   // Returns whether the item is new, or the error reply.
   std::expected<bool, std::string_view> Add(std::string_view item);
   void Write(uint64_t offset, std::string_view bytes);
   cluster::Change TakeChange();
 
  private:
+  // Bits are counted from the filter's first byte.
   struct Hash {
     uint64_t first;
     uint64_t step;
 
     uint64_t BitIn(const cluster::BloomLayer& layer, uint64_t i) const {
-      return (first + i * step) % layer.bits;
+      return 8 * layer.bits_at() + (first + i * step) % layer.bits;
     }
   };
+  using Bits = boost::container::small_vector<uint64_t, 32>;
 
   static Hash HashOf(std::string_view item);
-  bool MayHave(Hash hash) const;
-  void Prefetch(Hash hash) const;
+  bool IsInAny(std::span<const cluster::BloomLayer> layers, Hash hash) const;
+  void FindUnset(Hash hash, Bits& unset) const;
+  bool IsSet(uint64_t bit) const;
   std::string_view AddLayer(uint64_t capacity, double error);
   void Read(uint64_t offset, std::span<char> part) const;
   uint8_t ByteAt(uint64_t offset) const;
