@@ -3,6 +3,8 @@
 #include <bit>
 #include <utility>
 
+#include "server/ops/redis_dump.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -61,11 +63,13 @@ void AppendDumpedFilter(std::string_view filter, std::string& out) {
   out += static_cast<char>(kModuleEnd);
 }
 
-std::optional<std::string> ReadDumpedFilter(ModuleReader& in) {
+std::expected<std::string, std::string_view> ReadDumpedFilter(ModuleReader& in) {
   std::string filter;
   in.Number();  // the items of all layers
   uint64_t layers = in.Number();
   const uint64_t options = in.Number();
+  if (in.ok() && (options & kBloomWideHash) == 0)
+    return std::unexpected("ERR the Bloom filter has hashes of 32 bits, which only Redis knows");
   in.Require(BeginFilter(layers, options, in.version() >= 4 ? in.Number() : kUsualGrowth, filter));
   for (; layers > 0 && in.ok(); --layers) {
     cluster::BloomLayer layer{.capacity = in.Number(), .error = in.Double()};
@@ -79,7 +83,8 @@ std::optional<std::string> ReadDumpedFilter(ModuleReader& in) {
     in.Require(BeginLayer(layer, power, bits.size(), in.longest(), filter));
     filter += bits;
   }
-  return in.TakeEnd() ? std::optional(std::move(filter)) : std::nullopt;
+  if (!in.TakeEnd()) return std::unexpected(kDumpBadFormat);
+  return filter;
 }
 
 std::string FirstChunkOf(const BloomEditor& filter) {

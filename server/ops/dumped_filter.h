@@ -1,8 +1,9 @@
 // A Bloom filter as Redis dumps it, and the first chunk of BF.SCANDUMP. The readers accept any
-// bytes, and return the stored form, or nullopt. They refuse the hashes of 32 bits that the first
-// releases of RedisBloom had.
+// bytes, and return the stored form. They refuse the hashes of 32 bits that the first releases of
+// RedisBloom had.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,10 +15,11 @@ namespace cartwheel::server {
 
 // Appends the type and the value.
 void AppendDumpedFilter(std::string_view filter, std::string& out);
-std::optional<std::string> ReadDumpedFilter(ModuleReader& in);
+// The error is a reply.
+std::expected<std::string, std::string_view> ReadDumpedFilter(ModuleReader& in);
 
 std::string FirstChunkOf(const BloomEditor& filter);
-// No bit of the result is set.
+// Returns a filter in which no bit is set, or nullopt if the chunk is ill-formed.
 std::optional<std::string> FilterOfFirstChunk(std::string_view chunk, uint64_t most_bytes);
 
 }  // namespace cartwheel::server

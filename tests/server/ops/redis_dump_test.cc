@@ -119,6 +119,11 @@ TEST(RedisDump, TypesThatDoNotExistHereAreNamed) {
   EXPECT_EQ(HeldBy(WithFooter("1d61", 14)), refusal + "a value of an unknown type");
 }
 
+TEST(RedisDump, AFilterWithOldHashesIsRefusedForThatReason) {
+  EXPECT_EQ(HeldBy(WithFooter("07813016e5a289bef804020002010201")),
+            "ERR the Bloom filter has hashes of 32 bits, which only Redis knows");
+}
+
 TEST(RedisDump, ValuesAboveTheLimitAreABadFormat) {
   for (const std::string_view value : {"0123456789x", "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}) {
     const std::string payload = DumpOfString(value);
