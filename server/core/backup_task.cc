@@ -127,7 +127,9 @@ RestoreTask::RestoreTask(const BackupParts& parts, RestoreRequest request, Now n
   progress_.emplace("reading the backup", now.monotonic_us);
   const std::string parent =
       parts.config.memory_only() ? VariableOr("TMPDIR", "/tmp") : parts.config.dir;
-  queue_.Add({[this, parent, limits = EncodingsOf(parts.config)](FileStore& store) {
+  EncodingLimits limits = EncodingsOf(parts.config);
+  limits.has_producers = true;  // this server reads the file
+  queue_.Add({[this, parent, limits](FileStore& store) {
     const auto created = directory_.emplace().Create(fmt::format("{}/{}", parent, kRestorePrefix));
     extracted_ = created ? ExtractBackup(store, request_, limits, *directory_,
                                          [this](uint64_t done) { thousandths_ = done; })

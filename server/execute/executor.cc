@@ -61,7 +61,8 @@ EncodingLimits EncodingsOf(const Config& config) {
           .stream_entries = config.stream_node_max_entries,
           .stream_bytes = config.stream_node_max_bytes,
           .has_short_back_lengths = config.rdb_format != RdbFormat::kRedis70,
-          .has_hashes_of_valkey = config.rdb_format == RdbFormat::kValkey9};
+          .has_hashes_of_valkey = config.rdb_format == RdbFormat::kValkey9,
+          .has_producers = config.rdb_format == RdbFormat::kRedis88};
 }
 
 std::expected<void, std::string> Executor::Parse(const Command& command, Args args,

@@ -145,8 +145,7 @@ void AppendDumped(Collection& collection, const EncodingLimits& limits, std::str
   switch (EncodingOf(collection, limits)) {
     case Encoding::kQuicklist: return DumpList(collection, limits.list_size, out);
     case Encoding::kIntset: return DumpIntegerSet(collection, out);
-    case Encoding::kStream:
-      return AppendDumpedStream(collection, limits.has_short_back_lengths, out);
+    case Encoding::kStream: return AppendDumpedStream(collection, limits, out);
     case Encoding::kListpack: return DumpSmall(collection, limits, out);
     case Encoding::kListpackEx:
     case Encoding::kSkiplist:

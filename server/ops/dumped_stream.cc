@@ -89,14 +89,15 @@ void AppendNodes(std::span<const StreamEntry> entries, bool has_short_back_lengt
   out += nodes;
 }
 
-void AppendGroup(const StreamGroup& group, Stream& stream, std::string& out) {
+void AppendGroup(RdbObject form, const StreamGroup& group, Stream& stream, std::string& out) {
   struct Consumer {
     int64_t seen_ms = 0;
+    int64_t active_ms = 0;
     std::string ids{};
   };
   std::map<std::string_view, Consumer> consumers;
   for (const StreamConsumer& each : stream.Consumers(group))
-    consumers[each.name].seen_ms = each.seen_ms;
+    consumers[each.name] = {each.seen_ms, each.active_ms};
   AppendRdbString(group.name, out);
   AppendIdAsLengths(group.last_id, out);
   AppendRdbLength(static_cast<uint64_t>(group.entries_read), out);
@@ -112,9 +113,30 @@ void AppendGroup(const StreamGroup& group, Stream& stream, std::string& out) {
   for (const auto& [name, consumer] : consumers) {
     AppendRdbString(name, out);
     cluster::ByteWriter(out).U64(static_cast<uint64_t>(consumer.seen_ms));
+    if (form >= RdbObject::kStream3)
+      cluster::ByteWriter(out).U64(static_cast<uint64_t>(consumer.active_ms));
     AppendRdbLength(consumer.ids.size() / kRawIdBytes, out);
     out += consumer.ids;
   }
+}
+
+// A dump does not depend on the time, so it may have messages that are too old to count.
+void AppendProducers(cluster::Collection& items, std::string& out) {
+  StreamProducers producers(items, /*now_ms=*/0);
+  const StreamProducers::Messages all = producers.List();
+  AppendRdbLength(producers.settings().seconds, out);
+  AppendRdbLength(producers.settings().messages, out);
+  AppendRdbLength(all.size(), out);
+  for (const auto& [producer, messages] : all) {
+    AppendRdbString(producer, out);
+    AppendRdbLength(messages.size(), out);
+    for (const auto& [number, message] : messages) {
+      AppendRdbString(message.first, out);
+      AppendIdAsLengths(message.second, out);
+    }
+  }
+  AppendRdbLength(producers.settings().added, out);
+  AppendRdbLength(producers.settings().duplicates, out);
 }
 
 // ---- reading. A fault is one of `in`, which then gives nothing more.
@@ -356,12 +378,13 @@ void DumpedStreamReader::Add(const StreamItem& item) {
 
 }  // namespace
 
-void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out) {
-  Stream stream(items);
-  const std::vector<StreamEntry> entries = stream.Entries({}, UINT64_MAX);
-  out.push_back(static_cast<char>(RdbObject::kStream2));
-  AppendNodes(entries, has_short_back_lengths, out);
-  AppendStreamEnd(stream, entries.size(), entries.empty() ? StreamId{} : entries[0].id, out);
+void AppendDumpedStream(cluster::Collection& items, const EncodingLimits& limits,
+                        std::string& out) {
+  const RdbObject form = FormOfStream(StreamProducers(items, /*now_ms=*/0).is_used(), limits);
+  const std::vector<StreamEntry> entries = Stream(items).Entries({}, UINT64_MAX);
+  out.push_back(static_cast<char>(form));
+  AppendNodes(entries, limits.has_short_back_lengths, out);
+  AppendStreamEnd(form, items, entries.size(), entries.empty() ? StreamId{} : entries[0].id, out);
 }
 
 bool StreamNodeSize::Add(const StreamEntry& entry) {
@@ -381,7 +404,9 @@ void AppendStreamNode(std::span<const StreamEntry> entries, bool has_short_back_
   budget.Append(ListpackOfNode(entries, has_short_back_lengths), entries.size(), out);
 }
 
-void AppendStreamEnd(Stream& stream, uint64_t length, StreamId first_id, std::string& out) {
+void AppendStreamEnd(RdbObject form, cluster::Collection& items, uint64_t length, StreamId first_id,
+                     std::string& out) {
+  Stream stream(items);
   const StreamHead head = stream.head();
   AppendRdbLength(length, out);
   AppendIdAsLengths(head.last_id, out);
@@ -390,7 +415,8 @@ void AppendStreamEnd(Stream& stream, uint64_t length, StreamId first_id, std::st
   AppendRdbLength(head.entries_added, out);
   const std::vector<StreamGroup> groups = stream.Groups();
   AppendRdbLength(groups.size(), out);
-  for (const StreamGroup& group : groups) AppendGroup(group, stream, out);
+  for (const StreamGroup& group : groups) AppendGroup(form, group, stream, out);
+  if (form >= RdbObject::kStream4) AppendProducers(items, out);
 }
 
 std::expected<cluster::ElementsChange, std::string_view> ReadDumpedStream(RdbObject object,

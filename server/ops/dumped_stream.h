@@ -3,6 +3,7 @@
 //   number of nodes; of each: the id of its first entry, and a listpack
 //   length, last id, first id, greatest deleted id, entries added
 //   number of groups; of each: name, last id, entries read, its pending entries, its consumers
+//   since Redis 8.6: the settings of idempotent producers, their messages, and two counts
 //
 // A node's listpack begins with its counts and the fields of its first entry. An entry has flags,
 // its id as distances from the node's, its fields unless they are the node's, and its values.
@@ -15,6 +16,7 @@
 
 #include "cluster/record/collection.h"
 #include "cluster/record/elements_change.h"
+#include "server/ops/encoding_limits.h"
 #include "server/ops/payload_budget.h"
 #include "server/ops/rdb_objects.h"
 #include "server/ops/rdb_strings.h"
@@ -28,11 +30,14 @@ constexpr bool IsStream(RdbObject object) {
          object == kStream5;
 }
 
-// Appends the form of Redis 7.0, which every later version reads. It lacks the time at which a
-// consumer was last active, and the idempotent producers.
-void AppendDumpedStream(cluster::Collection& items, bool has_short_back_lengths, std::string& out);
+// Every later version reads the form of Redis 7.0. It lacks the time at which a consumer was last
+// active, and the idempotent producers.
+constexpr RdbObject FormOfStream(bool has_producers, const EncodingLimits& limits) {
+  return has_producers && limits.has_producers ? RdbObject::kStream4 : RdbObject::kStream2;
+}
+void AppendDumpedStream(cluster::Collection& items, const EncodingLimits& limits, std::string& out);
 
-// The parts of that form, for a stream that is not in memory as a whole.
+// The parts of a dump, for a stream that is not in memory as a whole.
 struct StreamNodeSize {
   size_t entries = 0;
   size_t bytes = 0;
@@ -42,8 +47,9 @@ struct StreamNodeSize {
 };
 void AppendStreamNode(std::span<const StreamEntry> entries, bool has_short_back_lengths,
                       PayloadBudget& budget, std::string& out);
-// Appends all that follows the nodes. Of the entries, `stream` needs only the last one.
-void AppendStreamEnd(Stream& stream, uint64_t length, StreamId first_id, std::string& out);
+// Appends all that follows the nodes. Of the entries, `items` needs only the last one.
+void AppendStreamEnd(RdbObject form, cluster::Collection& items, uint64_t length, StreamId first_id,
+                     std::string& out);
 
 // Reads what follows `object` up to the end of `in`. With `is_part` these are some of a stream's
 // nodes, and only the last part has what follows them. The error is a reply of redis_dump.h.

@@ -57,15 +57,20 @@ std::optional<std::string> ForeignType(RdbObject object, uint64_t version) {
   return std::nullopt;
 }
 
+uint64_t RdbVersionFor(RdbObject object) {
+  switch (object) {
+    case RdbObject::kHashExpiring: return 12;  // Redis 7.4
+    case RdbObject::kStream4: return 13;       // Redis 8.6
+    case RdbObject::kHashExpiringInValkey: return kValkey9RdbVersion;
+    default: return kRdbVersion;
+  }
+}
+
 }  // namespace
 
 void AppendDumpFooter(std::string& out) {
-  constexpr uint64_t kRedis74RdbVersion = 12;
   const auto object = static_cast<RdbObject>(out.empty() ? '\0' : out[0]);
-  cluster::ByteWriter(out).Little<2>(object == RdbObject::kHashExpiring ? kRedis74RdbVersion
-                                     : object == RdbObject::kHashExpiringInValkey
-                                         ? kValkey9RdbVersion
-                                         : kRdbVersion);
+  cluster::ByteWriter(out).Little<2>(RdbVersionFor(object));
   cluster::ByteWriter(out).U64(Crc64(out));
 }
 
@@ -100,8 +105,9 @@ std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view paylo
   if (const uint64_t id = object == RdbObject::kModule ? in.Length() : 0; IsKnownModule(id)) {
     ModuleReader fields(in, id, max_string_bytes);
     if (id - fields.version() == kJsonModule) return ReadDumpedJson(fields, payload.size(), random);
-    if (auto filter = ReadDumpedFilter(fields)) return RestoredFilter{*std::move(filter)};
-    return std::unexpected(std::string(kDumpBadFormat));
+    auto filter = ReadDumpedFilter(fields);
+    if (!filter) return std::unexpected(std::string(filter.error()));
+    return RestoredFilter{*std::move(filter)};
   }
   if (const auto foreign = ForeignType(object, dump->version)) {
     return std::unexpected(

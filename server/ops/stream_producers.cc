@@ -163,6 +163,18 @@ StreamProducers::Counts StreamProducers::Count() {
   return counts;
 }
 
+StreamProducers::Messages StreamProducers::List() {
+  Messages messages;
+  const Ranks all = RanksOfReceipts();
+  for (const auto& [item_name, receipt] : CopyReceipts(items_, all.first, all.count)) {
+    const MessageName name = MessageNameIn(item_name);
+    if (!name.message.empty() && IsCurrent(name, receipt))
+      messages[std::string(name.producer)].emplace(receipt.number,
+                                                   std::pair(name.message, receipt.id));
+  }
+  return messages;
+}
+
 StreamProducers::Ranks StreamProducers::RanksOfReceipts() {
   const uint64_t first = items_.CountBefore(NameOfProducerSettings(), true);
   const uint64_t end =

@@ -11,9 +11,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "cluster/record/elements_change.h"
 #include "server/ops/op.h"
@@ -59,6 +61,8 @@ void DropProducers(cluster::ElementsChange& restored);
 
 class StreamProducers {
  public:
+  // By producer and number: the id of a message, and that of its entry.
+  using Messages = std::map<std::string, std::multimap<uint64_t, std::pair<std::string, StreamId>>>;
   struct Counts {
     uint64_t producers = 0;
     uint64_t messages = 0;
@@ -75,8 +79,9 @@ class StreamProducers {
   std::optional<StreamId> Find(MessageName name);
   void Remember(MessageName name, StreamId id);
   void CountDuplicate();
-  // Looks at all items.
+  // These two look at all items, and leave out the messages that are forgotten.
   Counts Count();
+  Messages List();
 
  private:
   struct Ranks {

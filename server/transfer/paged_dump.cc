@@ -34,7 +34,9 @@ void PagedDump::Count(cluster::Container& page) {
 }
 
 void PagedDump::CountOfStream(const cluster::Item& item) {
-  if (cluster::PartOfStreamItem(item.name) != cluster::StreamPart::kEntry) return;
+  const cluster::StreamPart part = cluster::PartOfStreamItem(item.name);
+  stream_.has_producers |= part == cluster::StreamPart::kProducer;
+  if (part != cluster::StreamPart::kEntry) return;
   const StreamEntry entry = EntryIn(item);
   if (stream_.length++ == 0) stream_.first_id = entry.id;
   while (!stream_.size.Add(entry)) stream_.size = {};
@@ -47,7 +49,7 @@ std::string PagedDump::Begin(bool with_field_expiries) {
   if (shown_ == items_.size()) return out;
   const cluster::Type type = cluster::kCollectionTypes[shown_];
   if (type == cluster::Type::kStream) {
-    out += static_cast<char>(RdbObject::kStream2);
+    out += static_cast<char>(FormOfStream(stream_.has_producers, limits_));
     AppendRdbLength(stream_.nodes, out);
     stream_.size = {};
   } else if (type == cluster::Type::kJson) {
@@ -101,8 +103,8 @@ bool PagedDump::End(std::string& out) {
   } else if (!table_) {
     EndNode(out);
     cluster::SmallCollection rest(&stream_.rest, cluster::Type::kStream, {});
-    Stream stream(rest);
-    AppendStreamEnd(stream, stream_.length, stream_.first_id, out);
+    AppendStreamEnd(FormOfStream(stream_.has_producers, limits_), rest, stream_.length,
+                    stream_.first_id, out);
   }
   return items_[shown_] == 0;
 }

@@ -1,5 +1,5 @@
 // Dumps a large collection page by page. The pages come twice, in the order of their places: first
-// to be counted, and then to be written. Only the groups of a stream and their pending entries are
+// to be counted, and then to be written. Only a stream's groups, pending entries and producers are
 // kept in memory, since they stand before its entries here, and behind them in the dump.
 // A JSON document is kept whole, since its dump is one string.
 #pragma once
@@ -49,6 +49,7 @@ class PagedDump {
   std::optional<cluster::ElementsChange> document_;
 
   struct OfStream {
+    bool has_producers = false;
     uint64_t nodes = 0;
     uint64_t length = 0;
     uint64_t appended = 0;

@@ -50,7 +50,7 @@ std::vector<ComparedItem> ComparedItemsOf(const cluster::ElementsChange& collect
   std::vector<ComparedItem> items;
   for (const auto& put : collection.puts) {
     if (type == kStream && IsConsumerWithoutName(put.name)) continue;
-    // A dump of this server has no producers.
+    // Whether a dump has the producers depends on rdb-format.
     if (type == kStream && cluster::PartOfStreamItem(put.name) == cluster::StreamPart::kProducer)
       continue;
     items.emplace_back(type == kList ? "" : put.name,

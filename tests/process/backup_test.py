@@ -7,7 +7,7 @@ import redis
 
 from backups import Load, await_backup, restore, start, tool, writer_among
 from lab import Lab, free_port, until
-from moving_in import contents, differing_keys, fill
+from moving_in import ask_all, contents, differing_keys, fill
 
 LIBRARY = "#!lua name=library\nredis.register_function('one', function() return 1 end)"
 
@@ -57,6 +57,20 @@ class Alone(Case):
 
     def test_a_pattern_or_a_database_leaves_the_other_keys_alone(self):
         self.restore_parts(*self.start(1, "--save", ""))
+
+    def test_streams_come_back_with_their_idempotent_producers(self):
+        def add_all():
+            return list(ask_all(node.client, (("XADD", f"stream:{size}", "IDMP", i % 3, i, "*", "field", "x" * 200)
+                                              for size in sizes for i in range(size))))
+
+        [node], sizes = self.start(1), (2, 9000)
+        for size in sizes:
+            node("XGROUP", "CREATE", f"stream:{size}", "group", 0, "MKSTREAM")
+            node("XCFGSET", f"stream:{size}", "IDMP-DURATION", 3600, "IDMP-MAXSIZE", 3000)
+        ids = add_all()
+        node("FLUSHALL")
+        restore(node, "BEFORE-FLUSH", "COMMIT")
+        self.assertTrue(add_all() == ids)
 
     def test_no_earlier_flush_stands_in_for_that_of_a_script(self):
         [node] = self.start(1)

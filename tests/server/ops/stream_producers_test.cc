@@ -1,6 +1,7 @@
 #include "server/ops/stream_producers.h"
 
 #include <array>
+#include <map>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -55,6 +56,32 @@ TEST(StreamProducers, RestoreTakesThemFromRedisAndOnlyThenXInfoHasTheirFields) {
   EXPECT_THAT(InOneLine(redis.Send("client", "XINFO STREAM s")),
               HasSubstr(R"("idmp-maxsize" 7 "pids-tracked" 1 "iids-tracked" 1 )"
                         R"("iids-added" 1 "iids-duplicates" 1)"));
+}
+
+TEST(StreamProducers, ADumpHasThemInTheirOrderIfItIsForRedis88) {
+  ServerTester redis;
+  redis.Run("client", "XGROUP CREATE s g 0 MKSTREAM");
+  redis.Run("client", "XGROUP CREATECONSUMER s g c");
+  redis.Run("client", "XCFGSET s IDMP-MAXSIZE 3");
+  const auto add = [&redis](const std::string& key, const std::string& message) {
+    return redis.Send("client", "XADD " + key + " IDMP p " + message + " * f v").text;
+  };
+  std::map<std::string, std::string> ids;
+  for (const std::string message : {"d", "c", "b", "a"}) ids[message] = add("s", message);
+  const auto copy = [&redis](const std::string& key) {
+    const std::string payload = redis.Send("client", "DUMP s").text;
+    return redis.SendArgs("client", {"RESTORE", key, "0", payload}).text;
+  };
+  ASSERT_EQ(copy("old"), "OK");
+  EXPECT_NE(add("old", "a"), ids["a"]);
+
+  redis.Run("client", "CONFIG SET rdb-format redis-8.8");
+  ASSERT_EQ(copy("new"), "OK");
+  EXPECT_EQ(redis.Run("client", "XINFO STREAM new FULL"),
+            redis.Run("client", "XINFO STREAM s FULL"));
+  EXPECT_NE(add("new", "d"), ids["d"]);
+  EXPECT_EQ(add("new", "b"), ids["b"]);
+  EXPECT_NE(add("new", "c"), ids["c"]);
 }
 
 TEST(StreamProducers, AreRefusedBesideRelease03) {
