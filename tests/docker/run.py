@@ -17,6 +17,7 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
+import backups  # noqa: E402
 import canary  # noqa: E402
 import clients  # noqa: E402
 import engine  # noqa: E402
@@ -40,7 +41,8 @@ def _fault(fault):
 
 
 OF_THREE = [*[(name, _check(check)) for name, check in canary.CHECKS],
-            *[(fault.__name__, _fault(fault)) for fault in faults.OF_THREE]]
+            *[(fault.__name__, _fault(fault)) for fault in faults.OF_THREE],
+            ("backup", _check(backups.undo_flush))]
 GROW = [("grow", _fault(faults.grow))]
 OF_FIVE = [*[(name, _check(check)) for name, check in clients.CHECKS],
            *[(fault.__name__, _fault(fault)) for fault in faults.OF_FIVE]]
