@@ -70,6 +70,7 @@ optimized: run-packages ## build-optimized/cartwheel-server: faster by a trainin
 	@find build-optimized -name '*.gcda' -delete
 	@server/install/train build-optimized/cartwheel-server
 	$(call compile,optimized,cartwheel-server,-DCARTWHEEL_PROFILE=use)
+	@server/install/train build-optimized/cartwheel-server --check
 
 # Where `make install` puts it; DESTDIR goes before each path, for those who make packages.
 PREFIX ?= /usr/local

@@ -28,10 +28,16 @@ set(SOURCES_ALONE
   storage/checksum.cc)  # its macros
 
 # The SLP vectorizer of g++ 12 miscompiles a loop that a coroutine resumes in: a std::vector gets undefined pointers.
+# The same fault comes back if a profile and the linker optimise these sources.
 set(SOURCES_WITH_COROUTINES "^server/(spanning/|tags/|core/spanning_)")
 function(cartwheel_options_of file path)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND path MATCHES "${SOURCES_WITH_COROUTINES}")
-    set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS -fno-tree-slp-vectorize)
+    set(options -fno-tree-slp-vectorize)
+    if(CARTWHEEL_PROFILE STREQUAL use)
+      list(APPEND options -fno-lto -fno-profile-use)
+      set_source_files_properties(${file} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+    endif()
+    set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "${options}")
   endif()
 endfunction()
 
