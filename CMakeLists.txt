@@ -63,7 +63,7 @@ elseif(CARTWHEEL_PROFILE STREQUAL use)
   # Threads count without locks, so the counts need correction. What the training does not run is optimised as usual.
   add_compile_options(-fprofile-use -fprofile-correction -fprofile-partial-training -Wno-missing-profile -fno-plt)
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
-  # Now the linker compiles. It misjudges Boost as above, and does not know the pragmas of Boost.JSON.
+  # Now the linker compiles. It misjudges small vectors as above, and the reference counts of Boost.JSON.
   add_link_options(-Wno-stringop-overread -Wno-stringop-overflow)
 elseif(CARTWHEEL_PROFILE)
   message(FATAL_ERROR "CARTWHEEL_PROFILE is record or use, not ${CARTWHEEL_PROFILE}")

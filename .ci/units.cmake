@@ -28,7 +28,7 @@ set(SOURCES_ALONE
   storage/checksum.cc)  # its macros
 
 # The SLP vectorizer of g++ 12 miscompiles a loop that a coroutine resumes in: a std::vector gets undefined pointers.
-# The same fault comes back if a profile and the linker optimise these sources.
+# That loop also crashes, even without the vectorizer, if a profile and the linker optimise it.
 set(SOURCES_WITH_COROUTINES "^server/(spanning/|tags/|core/spanning_)")
 function(cartwheel_options_of file path)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND path MATCHES "${SOURCES_WITH_COROUTINES}")
