@@ -16,7 +16,6 @@ namespace {
 
 constexpr std::string_view kNoFilter = "ERR not found";
 constexpr std::string_view kBadFilter = "ERR the Bloom filter is ill-formed";
-constexpr std::string_view kBadChunk = "ERR received bad data";
 
 bool MayWriteFilter(const OpInput& in, OpOutput& out) {
   if (in.has_release_03) out.reply.Error(kTypeOfRelease04);
@@ -146,7 +145,7 @@ void Apply(const BloomLoadChunkOp& op, const OpInput& in, OpOutput& out) {
   if (!in.values[0]) {
     if (op.cursor != 1) return out.reply.Error(kNoFilter);
     auto empty = FilterOfFirstChunk(op.chunk, in.max_string_bytes);
-    if (!empty) return out.reply.Error(kBadChunk);
+    if (!empty) return out.reply.Error(empty.error());
     out.changes[0] =
         cluster::Change::PutOwned(*std::move(empty), cluster::kNoExpiry, cluster::Type::kBloom);
   } else {

@@ -10,6 +10,8 @@ namespace {
 
 enum BloomOptions : uint8_t { kBloomUnrounded = 1, kBloomWideHash = 4, kBloomFixed = 8 };
 constexpr uint64_t kUsualGrowth = 2;
+constexpr std::string_view kNarrowHashes =
+    "ERR the Bloom filter has hashes of 32 bits, which only Redis knows";
 
 uint64_t DumpedOptionsOf(const cluster::BloomLayout& layout) {
   return kBloomUnrounded | kBloomWideHash | (layout.expansion == 0 ? kBloomFixed : 0);
@@ -22,8 +24,7 @@ uint64_t DumpedGrowthOf(const cluster::BloomLayout& layout) {
 bool BeginFilter(uint64_t layers, uint64_t options, uint64_t growth, std::string& filter) {
   constexpr uint64_t kMostLayers = 4096;
   cluster::ByteWriter(filter).U64((options & kBloomFixed) != 0 ? 0 : growth);
-  return layers - 1 < kMostLayers && (options & kBloomWideHash) != 0 &&
-         std::cmp_less_equal(growth, BloomShape::kMostExpansion);
+  return layers - 1 < kMostLayers && std::cmp_less_equal(growth, BloomShape::kMostExpansion);
 }
 
 // A `power` other than 0 says that the layer has 2^power bits.
@@ -68,8 +69,7 @@ std::expected<std::string, std::string_view> ReadDumpedFilter(ModuleReader& in) 
   in.Number();  // the items of all layers
   uint64_t layers = in.Number();
   const uint64_t options = in.Number();
-  if (in.ok() && (options & kBloomWideHash) == 0)
-    return std::unexpected("ERR the Bloom filter has hashes of 32 bits, which only Redis knows");
+  if (in.ok() && (options & kBloomWideHash) == 0) return std::unexpected(kNarrowHashes);
   in.Require(BeginFilter(layers, options, in.version() >= 4 ? in.Number() : kUsualGrowth, filter));
   for (; layers > 0 && in.ok(); --layers) {
     cluster::BloomLayer layer{.capacity = in.Number(), .error = in.Double()};
@@ -103,13 +103,15 @@ std::string FirstChunkOf(const BloomEditor& filter) {
   return chunk;
 }
 
-std::optional<std::string> FilterOfFirstChunk(std::string_view chunk, uint64_t most_bytes) {
+std::expected<std::string, std::string_view> FilterOfFirstChunk(std::string_view chunk,
+                                                                uint64_t most_bytes) {
   std::string filter;
   cluster::ByteReader in(chunk);
   in.U64();
   uint64_t layers = in.Little<4>();
   const uint64_t options = in.Little<4>();
   in.Require(BeginFilter(layers, options, in.Little<4>(), filter));
+  if (in.ok() && (options & kBloomWideHash) == 0) return std::unexpected(kNarrowHashes);
   for (; layers > 0 && in.ok(); --layers) {
     const uint64_t bytes = in.U64();
     cluster::BloomLayer layer{.bits = in.U64()};
@@ -121,7 +123,8 @@ std::optional<std::string> FilterOfFirstChunk(std::string_view chunk, uint64_t m
     in.Require(BeginLayer(layer, in.U8(), bytes, most_bytes, filter));
     if (in.ok()) filter.append(bytes, '\0');
   }
-  return in.ok() && in.empty() ? std::optional(std::move(filter)) : std::nullopt;
+  if (!in.ok() || !in.empty()) return std::unexpected(kBadChunk);
+  return filter;
 }
 
 }  // namespace cartwheel::server

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <expected>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,13 +12,16 @@
 
 namespace cartwheel::server {
 
+inline constexpr std::string_view kBadChunk = "ERR received bad data";
+
 // Appends the type and the value.
 void AppendDumpedFilter(std::string_view filter, std::string& out);
 // The error is a reply.
 std::expected<std::string, std::string_view> ReadDumpedFilter(ModuleReader& in);
 
 std::string FirstChunkOf(const BloomEditor& filter);
-// Returns a filter in which no bit is set, or nullopt if the chunk is ill-formed.
-std::optional<std::string> FilterOfFirstChunk(std::string_view chunk, uint64_t most_bytes);
+// Returns a filter in which no bit is set. The error is a reply.
+std::expected<std::string, std::string_view> FilterOfFirstChunk(std::string_view chunk,
+                                                                uint64_t most_bytes);
 
 }  // namespace cartwheel::server

@@ -77,6 +77,17 @@ TEST_F(JsonAndBloom, AFilterSetsTheBitsThatRedisSets) {
             "\x01\x08\x00\x80\x00\x04\x20\x00"s);
 }
 
+TEST_F(JsonAndBloom, AChunkWithOldHashesIsRefusedForThatReason) {
+  constexpr size_t kOptionsAt = 12;
+  Say("BF.RESERVE b 0.1 10");
+  const std::string chunk = redis_.Send("client", "BF.SCANDUMP b 0").elements[1].text;
+  std::string old = chunk;
+  old[kOptionsAt] = 1;
+  EXPECT_THAT(redis_.SendArgs("client", {"BF.LOADCHUNK", "c", "1", old}).text,
+              HasSubstr("has hashes of 32 bits"));
+  EXPECT_EQ(redis_.SendArgs("client", {"BF.LOADCHUNK", "c", "1", chunk}).text, "OK");
+}
+
 TEST_F(JsonAndBloom, AFilterGrowsAlikeInAScript) {
   for (const std::string key : {"a", "b"}) Say("BF.RESERVE " + key + " 1e-9 1000");
   for (int i = 1; i <= 1500; ++i) Say(fmt::format("BF.ADD a {}", i));
