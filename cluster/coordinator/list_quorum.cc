@@ -66,6 +66,7 @@ void ListQuorum::Lost(NodeId node, int64_t) {
   const auto asked = std::ranges::find(asked_, node, &Asked::node);
   if (IsOver() || asked == asked_.end()) return;
   asked->waiting = false;
+  if (hurries_ && !TooFew()) StopWaiting();
   Advance();
 }
 
@@ -84,7 +85,11 @@ void ListQuorum::Postpone(int64_t by_us, NodeId node) {
 void ListQuorum::OnTime(int64_t now_us) {
   if (IsOver() || now_us < patient_until_us_) return;
   hurries_ = true;
-  if (now_us >= deadline_us_ || !TooFew()) StopWaiting();
+  if (const auto too_few = TooFew()) {
+    if (now_us >= deadline_us_) outcome_ = too_few;
+    return;
+  }
+  StopWaiting();
   Advance();
 }
 
@@ -110,21 +115,29 @@ void ListQuorum::Advance() {
                          })};
 }
 
-// Returns the failure if too few nodes have answered, or nullopt if enough have. For R any members
-// count, since each member may be a stand-in. PR must be reached among the owners of every
-// partition in the listed range.
+// Returns the failure if too few nodes have answered, or nullopt if enough have. R and PR must be
+// reached in every partition of the listed range. As in a read, another member counts towards R in
+// place of an owner that cannot be reached, but never in place of one that is merely slow.
 std::optional<ReadOutcome> ListQuorum::TooFew() const {
   const auto has_answered = [this](NodeId node) {
     const auto asked = std::ranges::find(asked_, node, &Asked::node);
     return asked != asked_.end() && asked->answer.has_value();
   };
+  const auto is_not_awaited = [this](NodeId node) {
+    const auto asked = std::ranges::find(asked_, node, &Asked::node);
+    return asked == asked_.end() || !asked->waiting;
+  };
   const auto answered = static_cast<int>(
       std::ranges::count_if(asked_, [](const Asked& asked) { return asked.answer.has_value(); }));
   if (answered < levels_.r) return ReadOutcome{Kind::kTooFew, Level::kR, answered, levels_.r};
-  if (levels_.pr == 0) return std::nullopt;
+  if (levels_.pr == 0 && std::ranges::none_of(asked_, &Asked::waiting)) return std::nullopt;
   for (Partition at = PartitionAt(from_); at <= PartitionAt(next_ - 1); ++at) {
-    const auto owners = static_cast<int>(std::ranges::count_if(ring_.OwnersOf(at), has_answered));
-    if (owners < levels_.pr) return ReadOutcome{Kind::kTooFew, Level::kPR, owners, levels_.pr};
+    const std::span<const NodeId> owners = ring_.OwnersOf(at);
+    const auto counted = static_cast<int>(std::ranges::count_if(owners, is_not_awaited));
+    if (counted < std::min<int>(levels_.r, static_cast<int>(owners.size())))
+      return ReadOutcome{Kind::kTooFew, Level::kR, counted, levels_.r};
+    const auto heard = static_cast<int>(std::ranges::count_if(owners, has_answered));
+    if (heard < levels_.pr) return ReadOutcome{Kind::kTooFew, Level::kPR, heard, levels_.pr};
   }
   return std::nullopt;
 }

@@ -147,6 +147,38 @@ TEST_F(ListQuorumTest, WhileTooFewHaveAnsweredTheSilentAreWaitedForToTheEnd) {
   EXPECT_EQ(too_late.outcome()->kind, Kind::kTooFew);
 }
 
+TEST_F(ListQuorumTest, OtherMembersStandInForLostOwnersButNotForSlowOnes) {
+  const auto owners = five_.OwnersOf(PartitionOfKey("k"));
+  ListQuorum list = Begin(five_, {1, 2, 3, 4, 5});
+  for (uint64_t id = 1; id <= 5; ++id) {
+    const NodeId node{id};
+    if (node != owners[0] && node != owners[1]) list.Answered(node, Has({}), kStart);
+  }
+  list.OnTime(kStart + kTimeout);
+  ASSERT_FALSE(list.IsOver());
+
+  ListQuorum too_late = list;
+  too_late.OnTime(kStart + ReadQuorum::Options{}.deadline_us);
+  EXPECT_EQ(too_late.outcome(), (ReadOutcome{Kind::kTooFew, Level::kR, 1, 2}));
+
+  ListQuorum one_lost = list;
+  one_lost.Lost(owners[0], kStart + kTimeout);
+  EXPECT_EQ(one_lost.outcome(), ReadOutcome{});
+
+  list.Answered(owners[0], Has({"k"}), kStart + kTimeout);
+  EXPECT_EQ(list.outcome(), ReadOutcome{});
+  EXPECT_THAT(list.keys(), ElementsAre(Key{"k", false}));
+}
+
+TEST_F(ListQuorumTest, AListingThatBeginsAgainJustBeforeTheTimeoutWaitsForOwners) {
+  ListQuorum list = Begin(five_, {1, 2, 3, 4, 5});
+  for (const uint64_t id : {1, 2, 3, 4}) list.Answered(NodeId{id}, Has({}), kStart);
+  list.Restart(Nodes({1, 2, 3, 4, 5}));
+  for (const uint64_t id : {4, 5}) list.Answered(NodeId{id}, Has({}), kStart + kTimeout - 1);
+  list.OnTime(kStart + kTimeout);
+  EXPECT_FALSE(list.IsOver());
+}
+
 // 1,000 keys on five nodes, of which two are left: no owner of every fifth partition answers.
 TEST_F(ListQuorumTest, KeysWhoseOwnersAreAllLostAreNotCounted) {
   ListQuorum list = Begin(five_, {1, 2});
