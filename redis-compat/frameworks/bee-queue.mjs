@@ -2,7 +2,7 @@
 // another node.
 
 import Queue from 'bee-queue';
-import { done, equal, eventually, sleep, sorted, step, threeNodes, upTo } from '../lib/steps.mjs';
+import { done, equal, eventually, queueTimeoutMs, sleep, sorted, step, threeNodes, upTo } from '../lib/steps.mjs';
 
 // A step with three Queue objects of one new queue. An error event of any of them fails the step.
 const queueStep = (name, body, settings = {}) => step(`queue/${name}`, async () => {
@@ -18,7 +18,7 @@ async function ended(queue, succeeded, failed = 0) {
   await eventually(async () => {
     const health = await queue.checkHealth();
     return health.succeeded + health.failed >= succeeded + failed;
-  }, 9000);
+  }, queueTimeoutMs);
   equal(await queue.checkHealth(),
     { waiting: 0, active: 0, delayed: 0, succeeded, failed, newestJob: succeeded + failed });
 }

@@ -2,7 +2,7 @@
 // to another node, like the processes of an application behind a load balancer.
 
 import Queue from 'bull';
-import { done, equal, eventually, sleep, sorted, step, threeNodes, upTo } from '../lib/steps.mjs';
+import { done, equal, eventually, queueTimeoutMs, sleep, sorted, step, threeNodes, upTo } from '../lib/steps.mjs';
 
 // A step with three Queue objects of one new queue. An error event of any of them fails the step.
 const queueStep = (name, body) => step(`queue/${name}`, async () => {
@@ -15,7 +15,7 @@ const queueStep = (name, body) => step(`queue/${name}`, async () => {
 // Waits until so many jobs have ended, and no other job is left.
 async function ended(queue, completed, failed = 0) {
   await eventually(async () => (await queue.getCompletedCount()) >= completed
-    && (await queue.getFailedCount()) >= failed, 9000);
+    && (await queue.getFailedCount()) >= failed, queueTimeoutMs);
   equal(await queue.getJobCounts(),
     { waiting: 0, active: 0, delayed: 0, paused: 0, completed, failed });
 }

@@ -2,7 +2,7 @@
 // the workers and the reader of events are connected to different nodes.
 
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq';
-import { done, equal, eventually, sleep, sorted, step, threeNodes, upTo } from '../lib/steps.mjs';
+import { done, equal, eventually, queueTimeoutMs, sleep, sorted, step, threeNodes, upTo } from '../lib/steps.mjs';
 
 const at = (node) => ({ connection: { ...threeNodes[node] } });
 
@@ -26,7 +26,7 @@ await queueStep('each-once', async (queue, events, work) => {
     await sleep(2);
   });
   await Promise.all(upTo(300).map((number) => queue.add('job', { number })));
-  await eventually(() => completed.length >= 300, 9000);
+  await eventually(() => completed.length >= 300, queueTimeoutMs);
   equal([sorted(ran), sorted(completed)], [upTo(300), upTo(300)]);
 });
 

@@ -17,18 +17,20 @@ export const threeNodes = [0, 1, 2].map((i) => {
   return { host: nodeHost, port: Number(nodePort) };
 });
 
-const stepTimeoutMs = 10_000;
+// These limits find what hangs. On five nodes of a busy machine, 300 jobs take over ten seconds.
+const stepTimeoutMs = 30_000;
+export const queueTimeoutMs = stepTimeoutMs - 1000;
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 export const upTo = (count) => Array.from({ length: count }, (_, i) => i + 1);
 export const sorted = (numbers) => [...numbers].sort((a, b) => a - b);
 
-// Runs one step; an exception or 10 s without an end is its failure.
+// Runs one step; an exception or no end in time is its failure.
 export async function step(name, body) {
   let timer;
   const tooLong = new Promise((_, reject) => {
-    timer = setTimeout(() => reject(new Error('no end after 10 s')), stepTimeoutMs);
+    timer = setTimeout(() => reject(new Error(`no end after ${stepTimeoutMs / 1000} s`)), stepTimeoutMs);
   });
   try {
     await Promise.race([body(), tooLong]);
