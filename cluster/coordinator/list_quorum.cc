@@ -58,7 +58,6 @@ void ListQuorum::Answered(NodeId node, Answer answer, int64_t) {
   if (IsOver() || asked == asked_.end() || !asked->waiting) return;
   asked->waiting = false;
   asked->answer = std::move(answer);
-  if (hurries_ && !TooFew()) StopWaiting();
   Advance();
 }
 
@@ -66,7 +65,6 @@ void ListQuorum::Lost(NodeId node, int64_t) {
   const auto asked = std::ranges::find(asked_, node, &Asked::node);
   if (IsOver() || asked == asked_.end()) return;
   asked->waiting = false;
-  if (hurries_ && !TooFew()) StopWaiting();
   Advance();
 }
 
@@ -89,7 +87,6 @@ void ListQuorum::OnTime(int64_t now_us) {
     if (now_us >= deadline_us_) outcome_ = too_few;
     return;
   }
-  StopWaiting();
   Advance();
 }
 
@@ -103,6 +100,7 @@ std::optional<int64_t> ListQuorum::NextDeadline() const {
 }
 
 void ListQuorum::Advance() {
+  if (hurries_ && !TooFew()) StopWaiting();
   if (std::ranges::any_of(asked_, &Asked::waiting)) return;
   if (const auto too_few = TooFew()) {
     outcome_ = too_few;
