@@ -176,7 +176,7 @@ class RegionWorld {
       Fail("G1 a plain write waits for no other region", line);
     if (command.words[0] != "LPOP" || reply.type != resp::Reply::Type::kBulk) return;
     worker.popped_us = cluster_.now_us();
-    worker.may_miss_pop = worker.may_miss_pop || fault_us_ >= worker.sent_us;
+    worker.may_miss_pop = worker.may_miss_pop || copies_may_lag_;
   }
 
   // The one wait that G1 allows. It must not come with each command.
@@ -188,9 +188,10 @@ class RegionWorld {
 
   void NoteFault() {
     ++result_.faults;
-    fault_us_ = cluster_.now_us();
+    copies_may_lag_ = true;
+    const int64_t arrived_until_us = cluster_.now_us() - round_trip_us_;
     for (Worker& worker : workers_)
-      worker.may_miss_pop = worker.may_miss_pop || worker.popped_us > fault_us_ - round_trip_us_;
+      worker.may_miss_pop = worker.may_miss_pop || worker.popped_us > arrived_until_us;
   }
 
   void Drain() {
@@ -270,6 +271,7 @@ class RegionWorld {
       }
       return Violations();
     }));
+    copies_may_lag_ = false;
     for (Worker& worker : workers_) worker.may_miss_pop = worker.may_miss_pop && lost_;
   }
 
@@ -447,8 +449,8 @@ class RegionWorld {
   Cluster cluster_{DrawSetup()};
   std::vector<Worker> workers_{region_of_.size()};
   size_t home_ = 0;
-  std::optional<size_t> lost_;  // the region that has left, or is destroyed
-  int64_t fault_us_ = INT64_MIN;
+  std::optional<size_t> lost_;   // the region that has left, or is destroyed
+  bool copies_may_lag_ = false;  // from a fault until all writes have arrived
   Promise promise_ = Promise::kNothing;
   WorldResult result_;
 };
