@@ -353,6 +353,9 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   std::optional<Container> kept;
   if (may_be_old && owns && store_.IsComplete(request.partition)) {
     kept = store_.merger().WithoutForgotten(request.ref(), *container, now.unix_ms);
+    // That look may have found damage. This replica then no longer knows what it has deleted, and
+    // its own answer must not count as that of a complete owner.
+    if (!store_.IsComplete(request.partition)) return false;
   } else if (may_be_old && !is_owner && !quorum.outcome() && NoteOldHint(request, *container)) {
     return false;
   } else if (is_owner && message.complete && !message.as_known && request.old_hints &&

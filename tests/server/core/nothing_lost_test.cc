@@ -60,17 +60,6 @@ class Nodes : public testing::Test {
     for (const std::string& line : lines) Run(node, line);
     return Run(node, "EXEC");
   }
-
-  ClusterTester cluster_;
-  std::vector<size_t> nodes_ = cluster_.NodesFor("k");
-};
-
-// ---- a damaged disk
-
-class DamagedDisk : public Nodes {
- protected:
-  DamagedDisk() : Nodes(3, 64) {}
-
   // The last record of the node, or only its store key, gets another last byte.
   void Damage(size_t node, bool of_store_key) {
     Damage(node, StoreKeysOf(At(node), Keyspace::kData).back(), of_store_key);
@@ -83,6 +72,17 @@ class DamagedDisk : public Nodes {
     engine.Put(Keyspace::kData, store_key, record);
     cluster_.Settle();
   }
+
+  ClusterTester cluster_;
+  std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+};
+
+// ---- a damaged disk
+
+class DamagedDisk : public Nodes {
+ protected:
+  DamagedDisk() : Nodes(3, 64) {}
+
   void ExpectEverywhere(const std::string& line, const std::string& reply) {
     cluster_.Advance(10 * kSecond);
     for (size_t node = 0; node < 3; ++node)
@@ -392,6 +392,21 @@ TEST_F(StandIns, AnOldHintIsNotShown) {
   LeaveOldHint();
   cluster_.Stall(nodes_[1]);
   EXPECT_EQ(Run(0, "GET k"), "(nil)");
+}
+
+// The hint makes node 0 look for damage. It then rebuilds, and cannot tell that the hint is old.
+TEST_F(StandIns, AnOldHintIsNotShownByAnOwnerThatFindsDamageDuringTheRead) {
+  LeaveOldHint();
+  Run(0, "SET {k}other v", "writer");
+  Damage(0, false);
+  cluster_.Stall(nodes_[1]);
+  At(0).Receive("client", "GET k\r\n");
+  cluster_.Advance(50'000);
+  cluster_.Resume(nodes_[1]);
+  cluster_.Advance(50'000);
+  const std::vector<resp::Reply> replies = At(0).TakeReplies("client");
+  ASSERT_EQ(replies.size(), 1U);
+  EXPECT_EQ(ToString(replies[0]), "(nil)");
 }
 
 TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
