@@ -1,7 +1,9 @@
-// The pending entries of a large stream by their consumers. The index is kept in memory only. It is
-// needed because the stream's pages have these entries in the order of their ids (stream_item.h).
+// The pending entries of a large stream by their consumers, and by their times of delivery. The
+// index is kept in memory only. It is needed because the stream's pages have these entries in the
+// order of their ids (stream_item.h).
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -26,14 +28,19 @@ class PendingIndex {
   // Calls `each` for the consumer's pending ids from `first` on, in order, until it returns false.
   void ForEachId(GroupNumber group, std::string_view consumer, StreamId first,
                  const std::function<bool(StreamId)>& each) const;
+  // Likewise for all pending ids of the group, from the earliest delivery on, and then by id.
+  void ForEachIdByDelivery(GroupNumber group, const std::function<bool(StreamId)>& each) const;
 
-  size_t memory_bytes() const { return entries_.memory_bytes(); }
+  size_t memory_bytes() const { return by_consumer_.memory_bytes() + by_delivery_.memory_bytes(); }
   // Returns the entries, so that the caller can free them in slices.
-  OrderIndex Release() && { return std::move(entries_); }
+  std::array<OrderIndex, 2> Release() && {
+    return {std::move(by_consumer_), std::move(by_delivery_)};
+  }
 
  private:
-  // An entry's order is its group. Its name is the consumer with its length, then the item's name.
-  OrderIndex entries_;
+  // An entry's order is its group. Its name is a prefix, and then the item's name.
+  OrderIndex by_consumer_;  // the prefix is the consumer with its length
+  OrderIndex by_delivery_;  // the prefix is the time, big-endian
 };
 
 }  // namespace cartwheel::cluster

@@ -42,7 +42,7 @@ void OpenCollections::DropIndexes(LargeCollection& large) {
     if (index.FreeSome()) garbage_.push_back(std::move(index));
   };
   drop(std::exchange(large.order, {}));
-  drop(std::exchange(large.pending, {}).Release());
+  for (OrderIndex& part : std::exchange(large.pending, {}).Release()) drop(std::move(part));
   large.order_survey = large.pending_survey = {};
 }
 

@@ -48,13 +48,11 @@ bool Supply::TakeIdle(std::string_view group, int64_t least_idle_ms) {
   std::optional<int64_t>& longest = found->second;
   if (is_new) {
     Stream stream(*items_);
-    stream.ForEachPending(stream.FindGroup(group).value_or(StreamGroup()), {},
-                          [&](const PendingEntry& pending) {
-                            const int64_t idle_ms = pending.IdleMs(now_ms_);
-                            if (idle_ms > longest.value_or(-1) && stream.FindEntry(pending.id))
-                              longest = idle_ms;
-                            return true;
-                          });
+    const StreamGroup stored = stream.FindGroup(group).value_or(StreamGroup());
+    stream.ForEachPendingByDelivery(stored, [&](const PendingEntry& pending) {
+      if (stream.FindEntry(pending.id)) longest = pending.IdleMs(now_ms_);
+      return !longest;
+    });
   }
   if (!longest) return false;
   if (*longest < least_idle_ms) {

@@ -1,6 +1,7 @@
 #include "server/ops/stream.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "cluster/record/pending_index.h"
@@ -251,6 +252,27 @@ void Stream::ForEachPendingOf(const StreamGroup& group, std::string_view consume
   ForEachPending(group, range, [&](const PendingEntry& pending) {
     return pending.consumer != consumer || each(pending);
   });
+}
+
+void Stream::ForEachPendingByDelivery(const StreamGroup& group,
+                                      const std::function<bool(const PendingEntry&)>& each) {
+  if (const cluster::PendingIndex* const index = items_.IndexOfPending()) {
+    return index->ForEachIdByDelivery(group.number, [&](StreamId id) {
+      const auto pending = FindPending(group, id);
+      return pending && each(*pending);
+    });
+  }
+  std::vector<PendingEntry> heap;
+  ForEachPending(group, {}, [&heap](const PendingEntry& pending) {
+    heap.push_back(pending);
+    return true;
+  });
+  const auto is_later = [](const PendingEntry& a, const PendingEntry& b) {
+    return std::tie(a.delivered_ms, a.id) > std::tie(b.delivered_ms, b.id);
+  };
+  std::ranges::make_heap(heap, is_later);
+  for (; !heap.empty() && each(heap.front()); heap.pop_back())
+    std::ranges::pop_heap(heap, is_later);
 }
 
 std::map<std::string_view, uint64_t> Stream::CountPendingByConsumer(const StreamGroup& group) {

@@ -76,9 +76,12 @@ class Stream {
   // The same for the pending entries of one consumer.
   void ForEachPendingOf(const StreamGroup& group, std::string_view consumer, IdRange range,
                         const std::function<bool(const PendingEntry&)>& each);
+  // Calls `each` from the longest idle entry on, and then by id, until it returns false.
+  void ForEachPendingByDelivery(const StreamGroup& group,
+                                const std::function<bool(const PendingEntry&)>& each);
   // Returns the number of pending entries of each consumer that has any.
   std::map<std::string_view, uint64_t> CountPendingByConsumer(const StreamGroup& group);
-  // Whether the two functions above have an index. Otherwise each call looks at all pending
+  // Whether the three functions above have an index. Otherwise each call looks at all pending
   // entries.
   bool HasIndexOfPending() { return items_.IndexOfPending() != nullptr; }
   // Returns the first and the last pending id. The group must have pending entries.

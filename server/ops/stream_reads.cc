@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 
 #include "cluster/base/byte_fields.h"
 #include "cluster/base/stored_name.h"
@@ -114,19 +113,11 @@ std::vector<IdleEntry> FindIdleEntries(const XReadOp& op, uint64_t most, const S
                                        Stream& stream, int64_t now_ms) {
   std::vector<IdleEntry> found;
   if (!op.claims_after_ms) return found;
-  std::vector<PendingEntry> heap;
-  stream.ForEachPending(group, {}, [&](const PendingEntry& pending) {
-    if (pending.IdleMs(now_ms) >= *op.claims_after_ms) heap.push_back(pending);
-    return true;
+  stream.ForEachPendingByDelivery(group, [&](const PendingEntry& pending) {
+    if (pending.IdleMs(now_ms) < *op.claims_after_ms) return false;
+    if (const auto entry = stream.FindEntry(pending.id)) found.push_back({pending, *entry});
+    return found.size() < most;
   });
-  const auto is_later = [](const PendingEntry& a, const PendingEntry& b) {
-    return std::tie(a.delivered_ms, a.id) > std::tie(b.delivered_ms, b.id);
-  };
-  std::ranges::make_heap(heap, is_later);
-  for (; !heap.empty() && found.size() < most; heap.pop_back()) {
-    std::ranges::pop_heap(heap, is_later);
-    if (const auto entry = stream.FindEntry(heap.back().id)) found.push_back({heap.back(), *entry});
-  }
   return found;
 }
 

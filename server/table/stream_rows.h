@@ -276,8 +276,7 @@ inline constexpr Command kStreamRows[] = {
      .ordering = Ordering::kLinearizable,
      .group = "stream",
      .since = "5.0.0",
-     .complexity = "O(M), M being the number of entries returned; with CLAIM or an id instead of "
-                   ">, O(P) for the P pending entries of the group",
+     .complexity = "O(M), M being the number of entries returned",
      .syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] "
                "[NOACK] STREAMS key [key ...] id [id ...]",
      .summary = "Delivers entries to a consumer of a group, and may wait for some."},

@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/base/byte_fields.h"
+
 namespace cartwheel::cluster::pending_index_test {
 namespace {
 
@@ -57,6 +59,27 @@ TEST_F(PendingIndexTest, ForgetsAConsumerWithItsLastEntry) {
   Insert(0, "a", 1);
   index_.Erase(NameOfPending(0, {1, 0}), ValueOf("a"));
   EXPECT_THAT(Counts(0), IsEmpty());
+}
+
+TEST_F(PendingIndexTest, OrdersAGroupByDeliveryAndThenById) {
+  const auto delivered_at = [](uint64_t ms) {
+    std::string value;
+    ByteWriter(value).Varint(ms).Varint(1);
+    return value;
+  };
+  index_.Insert(NameOfPending(1, {1, 0}), delivered_at(256));
+  index_.Insert(NameOfPending(1, {300, 0}), delivered_at(255));
+  index_.Insert(NameOfPending(1, {2, 0}), delivered_at(255));
+  index_.Insert(NameOfPending(1, {3, 0}), delivered_at(7));
+  index_.Erase(NameOfPending(1, {3, 0}), delivered_at(7));
+  Insert(0, "a", 4);
+  Insert(2, "a", 5);
+  std::vector<uint64_t> ids;
+  index_.ForEachIdByDelivery(1, [&](StreamId id) {
+    ids.push_back(id.ms);
+    return true;
+  });
+  EXPECT_THAT(ids, ElementsAre(2, 300, 1));
 }
 
 TEST_F(PendingIndexTest, PassesOverOtherItems) {

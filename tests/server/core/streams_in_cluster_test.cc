@@ -134,6 +134,33 @@ TEST_P(Streams, AnEntryThatBecomesIdleWakesOneClaimerAtATime) {
   EXPECT_THAT(Received(2, "c"), HasSubstr("2-0"));
 }
 
+// The transaction has changed a pending entry, so its CLAIM cannot use the index.
+TEST_P(Streams, ClaimFindsTheLongestIdleOfManyPendingEntries) {
+  const std::string claim = "XREADGROUP GROUP g b COUNT 2 CLAIM 100000 STREAMS s >";
+  Say(0, "EVAL \"for i = 1, 600 do redis.call('xadd', KEYS[1], i, 'f', i) end\" 1 s");
+  Say(0, "XGROUP CREATE s g 0");
+  Say(0, "XREADGROUP GROUP g a STREAMS s >");
+  Begin(1, "b", "XREADGROUP GROUP g b BLOCK 0 CLAIM 100000 STREAMS s >");
+  Say(2, "XCLAIM s g a 0 300 IDLE 99500");
+  EXPECT_EQ(Received(1, "b"), "");
+  cluster_.Advance(500'000);
+  EXPECT_THAT(Received(1, "b"), HasSubstr("300-0"));
+
+  Say(3, "XCLAIM s g a 0 590 120 110 400 410 IDLE 200000");
+  Say(4, "XCLAIM s g a 0 500 IDLE 300000");
+  Say(0, "XDEL s 110");
+  Say(1, "XACK s g 400");
+  EXPECT_THAT(Say(2, claim), testing::ContainsRegex("500-0.*120-0"));
+  for (const char* line : {"MULTI", "XCLAIM s g a 0 555 IDLE 300000", claim.c_str()}) Say(3, line);
+  EXPECT_THAT(Say(3, "EXEC"), testing::ContainsRegex("555-0.*555-0.*410-0"));
+  EXPECT_THAT(Say(4, claim), HasSubstr("590-0"));
+  EXPECT_EQ(Say(0, claim), "nil");
+  const cluster::LargeCollection* const large =
+      cluster_.at(cluster_.NodesFor("s")[0]).server().parts().replica.pages().Find({0, "s"});
+  ASSERT_NE(large, nullptr);
+  EXPECT_EQ(large->pending_survey.state, cluster::Survey::State::kDone);
+}
+
 TEST_P(Streams, EachNodeKnowsTheLastMessagesOfAProducer) {
   const auto add = [this](size_t node, size_t message) {
     return Say(node, fmt::format("XADD s IDMP p {:0>200} * f v", message));
