@@ -215,7 +215,12 @@ std::vector<NodeId> WhoCount(Row from, Row to) {
 // that the former owners have not delivered yet. A further move would assume that they have these
 // writes. So while the number of owners is not N, this function lets a move begin only when the
 // region's members outside the move keep no records for other nodes.
+//
+// With an owner that is gone, that wait would never end: the records that are kept for it are
+// handed on only when a move has replaced it.
 bool IsHandedOn(const Round& round, Partition partition, Row from, Row to) {
+  if (std::ranges::any_of(from, [&](NodeId node) { return IsGone(round.topology, node); }))
+    return true;
   return round.InEachRegion(from, to, [&](size_t region, Row before, Row) {
     if (before.size() == round.topology.n) return true;
     return std::ranges::all_of(round.topology.members, [&](const TopologyMember& member) {

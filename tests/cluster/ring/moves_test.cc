@@ -228,6 +228,19 @@ TEST_F(Moves, FewerOwnersComeAFewAtATimeToo) {
   EXPECT_THAT(topology_.moves, SizeIs(7));
 }
 
+TEST_F(Moves, AStandInForAnOwnerThatIsGoneDelaysNoMove) {
+  Begin(Of(5));
+  for (Partition p = 0; p < kPartitions; ++p) SetRow(topology_.owners, p, std::array{kA, kB});
+  target_ = topology_.owners;
+  SetRow(target_, 5, std::array{kB, kC, kD});
+  EXPECT_FALSE(Next()) << "the fifth member keeps records for others";
+  topology_.members[0].weight = 0;
+  topology_.members[0].gone = true;
+  ASSERT_TRUE(Go());
+  ASSERT_THAT(topology_.moves, SizeIs(1));
+  EXPECT_THAT(topology_.moves[0].to, ElementsAre(kB, kC, kD));
+}
+
 TEST_F(Moves, OfFiveOwnersOneGoesAtATimeSoThatMajoritiesMeet) {
   Topology topology = Of(5, 5);
   topology.n = 3;
