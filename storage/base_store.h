@@ -54,6 +54,8 @@ class BaseStore {
   // Lets the system have back the memory through which the store's file was read. Any thread, but
   // not during GrowAfterFailure.
   virtual void ReleasePages() = 0;
+  // Returns about how much ReleasePages would give back. Asking costs a system call.
+  virtual uint64_t BytesMapped() const = 0;
 
   virtual uint64_t bytes_on_disk() const = 0;
   // Of bytes_on_disk, what a further flush can fill before the files grow; as of the last flush.

@@ -23,10 +23,12 @@ constexpr uint64_t kMemoryPerTransactionKey = 16ULL * 4096;
 constexpr uint64_t kMinTransactionKeys = 2048;
 constexpr uint64_t kMaxTransactionKeys = 16384;  // LMDB inserts each page into a sorted array
 
-// A read through the base store's map may map this much of its file around the page it needs. What
-// is mapped counts as memory in use, though the system can have it back at any time: so it is let
-// go of when it might be this share.
-constexpr uint64_t kMappedPerRead = 64 << 10;
+// What a read maps of the base store's file counts as memory in use, though the system can have it
+// back at any time: so it is let go of when it is this share. The engine asks for its size as often
+// as if each read mapped kMappedPerRead.
+constexpr uint64_t kMappedPerRead = 256 << 10;
+// Large values lie in large units of the page cache, so each this many bytes count as another read.
+constexpr uint64_t kValueBytesPerRead = 16 << 10;
 constexpr uint64_t kMappedShare = 64;
 constexpr uint64_t kMappedShareInTurn = 16;
 constexpr uint64_t kMostMappedWhenIdle = 16 << 20;
@@ -188,6 +190,7 @@ std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_
   CountBaseRead();
   const auto value = reader_->Get(keyspace, key);
   if (!value) return std::nullopt;
+  base_reads_ += value->size() / kValueBytesPerRead;
   table_.Cache(keyspace, key, hash, *value);
   return Found{*value};
 }
@@ -470,7 +473,7 @@ void DurableEngine::ReleasePages(uint64_t share) {
   most = std::max(most, (limit - std::min(limit, table_.bytes())) / 2);
   if (base_reads_ * kMappedPerRead < most) return;
   base_reads_ = 0;
-  base_->ReleasePages();
+  if (base_->BytesMapped() >= most) base_->ReleasePages();
 }
 
 void DurableEngine::StartDueSync() {

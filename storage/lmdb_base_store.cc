@@ -39,6 +39,7 @@ class LmdbBaseStore : public BaseStore {
 
   bool GrowAfterFailure() override { return std::exchange(map_full_, false) && store_.Grow(); }
   void ReleasePages() override { store_.ReleasePages(); }
+  uint64_t BytesMapped() const override { return store_.BytesMapped(); }
   uint64_t bytes_on_disk() const override { return bytes_on_disk_; }
   uint64_t free_bytes() const override { return free_bytes_; }
 

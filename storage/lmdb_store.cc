@@ -196,6 +196,7 @@ void LmdbStore::ReleasePages() const {
   // Never beyond the map, where other memory is that would be lost.
   const size_t used = (info.me_last_pgno + 1) * stat.ms_psize;
   ::madvise(map_, std::min(used, info.me_mapsize), MADV_DONTNEED);
+  mapped_->Reset();
 }
 
 uint64_t LmdbStore::FreeBytes() const {

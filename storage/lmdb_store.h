@@ -12,6 +12,7 @@
 #include "storage/lmdb_base_store.h"
 #include "storage/lmdb_handles.h"
 #include "storage/lmdb_standby.h"
+#include "storage/mapped_bytes.h"
 
 namespace cartwheel::storage {
 
@@ -40,6 +41,7 @@ class LmdbStore {
   // Unmaps the pages that were read, which the system's page cache keeps. Any thread, but not while
   // the map grows.
   void ReleasePages() const;
+  uint64_t BytesMapped() const { return mapped_->SinceReset(); }
   // Of the pages that are not in use.
   uint64_t FreeBytes() const;
 
@@ -63,6 +65,7 @@ class LmdbStore {
   LogPosition covered_ = 0;
   uint64_t page_bytes_ = 0;
   void* map_ = nullptr;  // where the file is mapped; nullptr: unknown
+  std::unique_ptr<MappedBytes> mapped_ = std::make_unique<MappedBytes>();
 };
 
 }  // namespace cartwheel::storage

@@ -61,8 +61,8 @@ class MemoryBaseStore : public BaseStore {
   std::unique_ptr<BaseReader> NewReader(std::optional<Error>& failure) override;
   Result<void> Flush(const FlushPlan& plan, const HowToFlush& how) override;
   bool GrowAfterFailure() override;
-  void ReleasePages() override { ++releases_; }
-  uint64_t releases() const { return releases_; }
+  void ReleasePages() override {}
+  uint64_t BytesMapped() const override { return 0; }
   uint64_t bytes_on_disk() const override { return contents_.bytes(); }
   uint64_t free_bytes() const override { return 0; }
 
@@ -71,7 +71,6 @@ class MemoryBaseStore : public BaseStore {
   std::mutex mutex_;
   FlushFault fault_{.count = 0};
   std::atomic<uint32_t> reads_to_fail_ = 0;
-  std::atomic<uint64_t> releases_ = 0;
   std::atomic<uint64_t> packs_ = 0;
 };
 

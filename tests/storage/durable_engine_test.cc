@@ -1,6 +1,7 @@
 // What only the durable engine promises: kill -9, growth, a full disk, snapshots that let go.
 #include "storage/durable_engine.h"
 
+#include <algorithm>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
@@ -17,6 +18,7 @@
 
 #include "durable_machine.h"
 #include "storage/log_format.h"
+#include "storage/mapped_bytes.h"
 #include "storage_testing.h"
 
 namespace cartwheel::storage::durable_engine_test {
@@ -300,11 +302,24 @@ TEST(DurableEngine, AFailedDiskIsFinalAndReadsGoOn) {
 }
 
 TEST(DurableEngine, LetsGoOfMappedPagesInTheMidstOfATurnThatReadsALot) {
-  DurableMachine machine({.memory_bytes = 8 << 20});
-  for (int i = 0; i < 1000; ++i)
-    machine.engine().Get(Keyspace::kMeta, "absent" + std::to_string(i));
-  // 64 KiB each: 8 MiB may be mapped for an instant, all 64 MiB never.
-  EXPECT_GE(machine.base().releases(), 8U);
+  constexpr int kKeys = 200;  // 50 MB
+  const std::string value(250'000, 'v');
+  const TempDirectory directory;
+  auto engine = OpenOrDie(directory / "store", FastOptions());
+  for (int i = 0; i < kKeys; ++i) engine->Put(kData, std::to_string(i), value);
+  ASSERT_TRUE(engine->Commit().has_value());
+  ASSERT_TRUE(Flush(*engine).has_value());
+  engine.reset();
+  engine = OpenOrDie(directory / "store", FastOptions());
+  engine->Configure({.memory_bytes = 8 << 20});
+  const MappedBytes mapped;
+  uint64_t most = 0;
+  for (int i = 0; i < kKeys; ++i) {
+    ASSERT_TRUE(engine->Get(kData, std::to_string(i)) == value);
+    most = std::max(most, mapped.SinceReset());
+  }
+  EXPECT_GT(most, 1U << 20);
+  EXPECT_LT(most, 13U << 20);
 }
 
 }  // namespace
