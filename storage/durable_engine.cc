@@ -27,8 +27,8 @@ constexpr uint64_t kMaxTransactionKeys = 16384;  // LMDB inserts each page into 
 // back at any time: so it is let go of when it is this share. The engine asks for its size as often
 // as if each read mapped kMappedPerRead.
 constexpr uint64_t kMappedPerRead = 256 << 10;
-// Large values lie in large units of the page cache, so each this many bytes count as another read.
-constexpr uint64_t kValueBytesPerRead = 16 << 10;
+// Large values lie in large units of the page cache, so their size counts too.
+constexpr uint64_t kMappedPerValueByte = 16;
 constexpr uint64_t kMappedShare = 64;
 constexpr uint64_t kMappedShareInTurn = 16;
 constexpr uint64_t kMostMappedWhenIdle = 16 << 20;
@@ -190,7 +190,7 @@ std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_
   CountBaseRead();
   const auto value = reader_->Get(keyspace, key);
   if (!value) return std::nullopt;
-  base_reads_ += value->size() / kValueBytesPerRead;
+  maybe_mapped_ += value->size() * kMappedPerValueByte;
   table_.Cache(keyspace, key, hash, *value);
   return Found{*value};
 }
@@ -460,7 +460,7 @@ void DurableEngine::Advance(size_t effort) {
 // In the midst of a turn only when a lot was read, since pages needed again are faults again. What
 // was read stays readable.
 void DurableEngine::CountBaseRead() {
-  ++base_reads_;
+  maybe_mapped_ += kMappedPerRead;
   ReleasePages(kMappedShareInTurn);
 }
 
@@ -471,8 +471,8 @@ void DurableEngine::ReleasePages(uint64_t share) {
   // Letting go is dear, above all when the same pages are read again: what nothing else needs may
   // stay mapped.
   most = std::max(most, (limit - std::min(limit, table_.bytes())) / 2);
-  if (base_reads_ * kMappedPerRead < most) return;
-  base_reads_ = 0;
+  if (maybe_mapped_ < most) return;
+  maybe_mapped_ = 0;
   if (base_->BytesMapped() >= most) base_->ReleasePages();
 }
 

@@ -114,7 +114,7 @@ class DurableEngine : public Engine {
   std::string patch_;          // scratch, reused
   uint64_t edited_bytes_ = 0;  // of the values that were logged as patches since the last seal
   size_t writes_ = 0;          // of the turn
-  uint64_t base_reads_ = 0;    // since the last look at its mapped pages
+  uint64_t maybe_mapped_ = 0;  // a guess of the bytes that reads have mapped since the last look
 
   std::optional<Error> failed_read_;  // of this turn
   bool syncs_next_commit_ = false;

@@ -196,7 +196,12 @@ void LmdbStore::ReleasePages() const {
   // Never beyond the map, where other memory is that would be lost.
   const size_t used = (info.me_last_pgno + 1) * stat.ms_psize;
   ::madvise(map_, std::min(used, info.me_mapsize), MADV_DONTNEED);
-  mapped_->Reset();
+  *mapped_before_ = resident_.Read().of_files;
+}
+
+uint64_t LmdbStore::BytesMapped() const {
+  const uint64_t mapped = resident_.Read().of_files;
+  return mapped - std::min(mapped, mapped_before_->load());
 }
 
 uint64_t LmdbStore::FreeBytes() const {

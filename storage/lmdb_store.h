@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -12,7 +13,7 @@
 #include "storage/lmdb_base_store.h"
 #include "storage/lmdb_handles.h"
 #include "storage/lmdb_standby.h"
-#include "storage/mapped_bytes.h"
+#include "storage/resident_memory.h"
 
 namespace cartwheel::storage {
 
@@ -41,7 +42,9 @@ class LmdbStore {
   // Unmaps the pages that were read, which the system's page cache keeps. Any thread, but not while
   // the map grows.
   void ReleasePages() const;
-  uint64_t BytesMapped() const { return mapped_->SinceReset(); }
+  // Returns how much of any file the process has mapped since then. Counting reads or faults would
+  // not do: how many pages a fault maps depends on the kernel and the file system.
+  uint64_t BytesMapped() const;
   // Of the pages that are not in use.
   uint64_t FreeBytes() const;
 
@@ -65,7 +68,10 @@ class LmdbStore {
   LogPosition covered_ = 0;
   uint64_t page_bytes_ = 0;
   void* map_ = nullptr;  // where the file is mapped; nullptr: unknown
-  std::unique_ptr<MappedBytes> mapped_ = std::make_unique<MappedBytes>();
+  ResidentMemory resident_;
+  // The resident bytes of all files after the last ReleasePages.
+  std::unique_ptr<std::atomic<uint64_t>> mapped_before_ =
+      std::make_unique<std::atomic<uint64_t>>(resident_.Read().of_files);
 };
 
 }  // namespace cartwheel::storage

@@ -14,11 +14,12 @@
 #include <unistd.h>
 #include <vector>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "durable_machine.h"
 #include "storage/log_format.h"
-#include "storage/mapped_bytes.h"
+#include "storage/resident_memory.h"
 #include "storage_testing.h"
 
 namespace cartwheel::storage::durable_engine_test {
@@ -301,25 +302,34 @@ TEST(DurableEngine, AFailedDiskIsFinalAndReadsGoOn) {
   EXPECT_EQ(engine->Get(kData, "b"), std::nullopt);
 }
 
-TEST(DurableEngine, LetsGoOfMappedPagesInTheMidstOfATurnThatReadsALot) {
-  constexpr int kKeys = 200;  // 50 MB
-  const std::string value(250'000, 'v');
+// Stores 50 MB in values of this size, and reads each key with `suffix` in one turn. Returns the
+// most that was mapped meanwhile.
+uint64_t MostMappedByReads(size_t value_bytes, const std::string& suffix) {
+  const size_t keys = 50'000'000 / value_bytes;
+  const std::string value(value_bytes, 'v');
   const TempDirectory directory;
   auto engine = OpenOrDie(directory / "store", FastOptions());
-  for (int i = 0; i < kKeys; ++i) engine->Put(kData, std::to_string(i), value);
-  ASSERT_TRUE(engine->Commit().has_value());
-  ASSERT_TRUE(Flush(*engine).has_value());
+  for (size_t i = 0; i < keys; ++i) engine->Put(kData, std::to_string(i), value);
+  EXPECT_TRUE(engine->Commit().has_value());
+  EXPECT_TRUE(Flush(*engine).has_value());
   engine.reset();
   engine = OpenOrDie(directory / "store", FastOptions());
   engine->Configure({.memory_bytes = 8 << 20});
-  const MappedBytes mapped;
-  uint64_t most = 0;
-  for (int i = 0; i < kKeys; ++i) {
-    ASSERT_TRUE(engine->Get(kData, std::to_string(i)) == value);
-    most = std::max(most, mapped.SinceReset());
+  const ResidentMemory resident;
+  const uint64_t before = resident.Read().of_files;
+  uint64_t most = before;
+  for (size_t i = 0; i < keys; ++i) {
+    EXPECT_EQ(engine->Get(kData, std::to_string(i) + suffix) == value, suffix.empty());
+    most = std::max(most, resident.Read().of_files);
   }
-  EXPECT_GT(most, 1U << 20);
-  EXPECT_LT(most, 13U << 20);
+  return most - before;
+}
+
+TEST(DurableEngine, LetsGoOfMappedPagesInTheMidstOfATurnThatReadsALot) {
+  const auto is_bounded = testing::AllOf(testing::Gt(1U << 20), testing::Lt(13U << 20));
+  EXPECT_THAT(MostMappedByReads(250'000, ""), is_bounded);
+  EXPECT_THAT(MostMappedByReads(1000, ""), is_bounded);
+  EXPECT_THAT(MostMappedByReads(1000, " is absent"), is_bounded);
 }
 
 }  // namespace
