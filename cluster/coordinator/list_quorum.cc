@@ -90,17 +90,15 @@ void ListQuorum::OnTime(int64_t now_us) {
   Advance();
 }
 
-void ListQuorum::StopWaiting() {
-  for (Asked& asked : asked_) asked.waiting = false;
-}
-
 std::optional<int64_t> ListQuorum::NextDeadline() const {
   if (IsOver()) return std::nullopt;
   return hurries_ ? deadline_us_ : patient_until_us_;
 }
 
 void ListQuorum::Advance() {
-  if (hurries_ && !TooFew()) StopWaiting();
+  if (hurries_ && !TooFew()) {
+    for (Asked& asked : asked_) asked.waiting = false;
+  }
   if (std::ranges::any_of(asked_, &Asked::waiting)) return;
   if (const auto too_few = TooFew()) {
     outcome_ = too_few;

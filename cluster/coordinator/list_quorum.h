@@ -84,7 +84,6 @@ class ListQuorum {
     std::optional<Answer> answer{};
   };
 
-  void StopWaiting();
   void Advance();
   std::optional<ReadOutcome> TooFew() const;
   void Unite();

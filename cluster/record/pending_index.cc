@@ -16,10 +16,9 @@ std::string WithConsumer(std::string_view consumer, std::string_view name) {
 
 constexpr size_t kDeliveryBytes = 8;
 
-// The value of a pending entry begins with the time of its delivery.
-std::string WithDelivery(std::string_view value, std::string_view name) {
+std::string WithDelivery(uint64_t delivery_ms, std::string_view name) {
   std::string both(kDeliveryBytes, '\0');
-  StoreBig<kDeliveryBytes>(ByteReader(value).Varint(), both.data());
+  StoreBig<kDeliveryBytes>(delivery_ms, both.data());
   both += name;
   return both;
 }
@@ -35,14 +34,14 @@ void PendingIndex::Insert(std::string_view name, std::string_view value) {
   if (PartOfStreamItem(name) != StreamPart::kPending) return;
   const GroupNumber group = ReadStreamName(name).group;
   by_consumer_.Insert({group, WithConsumer(ConsumerOfPending(value), name)});
-  by_delivery_.Insert({group, WithDelivery(value, name)});
+  by_delivery_.Insert({group, WithDelivery(DeliveryMsOfPending(value), name)});
 }
 
 void PendingIndex::Erase(std::string_view name, std::string_view value) {
   if (PartOfStreamItem(name) != StreamPart::kPending) return;
   const GroupNumber group = ReadStreamName(name).group;
   by_consumer_.Erase({group, WithConsumer(ConsumerOfPending(value), name)});
-  by_delivery_.Erase({group, WithDelivery(value, name)});
+  by_delivery_.Erase({group, WithDelivery(DeliveryMsOfPending(value), name)});
 }
 
 void PendingIndex::ForEachConsumer(

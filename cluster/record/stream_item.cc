@@ -143,6 +143,10 @@ std::string NameOfEntry(StreamId id) {
   return read;
 }
 
+uint64_t DeliveryMsOfPending(std::string_view value) {
+  return ByteReader(value).Varint();
+}
+
 std::string_view ConsumerOfPending(std::string_view value) {
   ByteReader in(value);
   in.Varint();

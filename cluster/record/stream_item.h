@@ -67,7 +67,9 @@ inline StreamPart PartOfStreamItem(std::string_view name) {
   return name.empty() ? StreamPart{} : static_cast<StreamPart>(name[0]);
 }
 
-// The value of a pending entry has two numbers, and then the name of its consumer.
+// The value of a pending entry has the time of its last delivery, the number of its deliveries, and
+// then the name of its consumer.
+uint64_t DeliveryMsOfPending(std::string_view value);
 std::string_view ConsumerOfPending(std::string_view value);
 
 ItemPlace PlaceOfStreamItem(std::string_view name);
