@@ -33,6 +33,9 @@ struct CallOptions {
   // If this call is the second attempt of a plain SET (second_attempt.h), this is the lost
   // coordinator that got the first attempt. For all other calls it is kNoNode.
   cluster::NodeId lost_at = cluster::kNoNode;
+  // Whether this read of an open key joins the log as a plain write would, instead of waiting until
+  // the key is closed. It then runs at once, and fails if the entry is taken back.
+  bool joins_log = false;
 
   // Drops the pointers into `gone`, the context of a connection that has closed. The call itself
   // goes on.

@@ -280,6 +280,22 @@ bool ClusterCalls::PassesProbes(Session& session, const Command& command, Args a
   return true;
 }
 
+// Whether a read runs as a decision that changes nothing. A read of an open key otherwise waits for
+// a round trip, and its client's later writes wait with it. Reads have to go on when decisions
+// fail, so this is only for a read behind a decision of its own pipeline, whose fate it then
+// shares. The indexes of its keys are in key_indexes_.
+bool ClusterCalls::JoinsLog(Session& session, const Command& command, Args args,
+                            const Router::Route& route) {
+  const auto is_open = [&](size_t index) {
+    return replica_.open_keys().Has({session.database, args[index]});
+  };
+  return session.replies.CallOf(session.last_decision) != nullptr &&
+         route.kind == Router::Route::Kind::kAtNode && route.node == driver_.options().self &&
+         CanOverlap(session, command, args) && router_.attempts().are_calm() &&
+         !session.seen.is_asking() && std::ranges::any_of(key_indexes_, is_open) &&
+         !router_.HasSeveralTeams(args, key_indexes_);
+}
+
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
   clients_.Hold(session, AwaitsCalls{blocking});
 }
@@ -344,6 +360,8 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
           ? router_.OwnerWithIndex(command, {session.database, args[key_indexes_[0]]})
           : cluster::kNoNode;
   if (detour != cluster::kNoNode) route.node = detour;
+  options.joins_log = only_reads && JoinsLog(session, command, args, route);
+  if (options.joins_log) route.kind = Router::Route::Kind::kDecision;
   const bool can_join_chain = CanJoinChain(session, command);
   if (can_join_chain && session.replies.awaited() == 1) router_.BeginChain(place, route);
   options.follows = !session.updating.empty() &&
@@ -362,6 +380,7 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
       const auto begun = router_.BeginDecision(place, command, args, options, time);
       is_update = begun != Coordinator::Begun::kHasWritten;
       route.keeps_order |= begun == Coordinator::Begun::kHasProbed;
+      if (!options.joins_log) session.last_decision = place.reply;
       break;
     }
     case kSpans:

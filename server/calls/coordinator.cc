@@ -56,6 +56,7 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
   call.ordering = OrderingOf(command, args);
   const CallStage first = Parse(call);
   const bool starts = first == CallStage::kStart;
+  if (options.joins_log) call.ordering = Ordering::kAtCoordinator;
 
   // A plain write counts as having one key here, as it did at its gateway, even if the parser has
   // added a second key. The parser of MOVE does that.

@@ -57,6 +57,7 @@ class Router {
   // As RouteOf, for a command that does not become a spanning block.
   Route RouteApart(const Command& command, Args args, std::span<const size_t> keys,
                    const CallOptions& options);
+  bool HasSeveralTeams(Args args, std::span<const size_t> keys) const;
   // A read of a large sorted set may have to wait until this node has built the set's order index,
   // as after a restart. In that case this function begins to build the index, and returns another
   // owner that can serve the read. Returns kNoNode if the read need not wait, or no other owner can
@@ -127,7 +128,6 @@ class Router {
   ScriptChain::Numbers NumbersOf(ReplyPlace place, const Route& route) const {
     return {place, route.node, attempts_.next_id(), forwarder_.next_sequence()};
   }
-  bool HasSeveralTeams(Args args, std::span<const size_t> keys) const;
   std::string_view WhyNotSend(Args args) const;
   void Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now);

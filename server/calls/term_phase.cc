@@ -99,10 +99,9 @@ CallStage TermPhase::OnHasTerm(CoordinatedCall& call, cluster::Time now) {
     return now.monotonic_us < call.decision->until_us ? CallStage::kAskForTerm
                                                       : GoOnUndecided(call, kNoDecider);
   if (parts_.quiet.HoldsDecisions(now)) return parts_.quiet.Hold(call);
-  bool runs = call.access != Access::kRead;
-  for (size_t key = 0; runs && key < call.request.keys.size(); ++key)
-    runs = IsLogged(call, key) && parts_.freshness.NeedsNoRead(call, key);
-  if (!runs) return CallStage::kRead;
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    if (!IsLogged(call, key) || !parts_.freshness.NeedsNoRead(call, key)) return CallStage::kRead;
+  }
   if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
   call.decision->has_read = false;
   return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;

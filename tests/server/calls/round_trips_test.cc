@@ -131,6 +131,43 @@ TEST_P(RoundTrips, ADecisionThatChangedNothingDoesNotRunAgainBehindALaterWrite) 
   EXPECT_EQ(Run(1, "LLEN {t}q"), "(integer) 1");
 }
 
+TEST_P(RoundTrips, ReadsBehindADecisionShareOneWithItAndWithTheWritesBehindThem) {
+  Run(0, "RPUSH {t}q a b");
+  Run(0, "RPUSH {t}large" + NumberedItems(0, 2000));
+  for (int i = 0; i < 100; ++i) Run(0, "SET {t}first 1 NX");  // none is refused
+  EXPECT_THAT(AfterOneRoundTrip("LPOP {t}q\r\nLLEN {t}q\r\nLINDEX {t}q 0\r\nRPUSH {t}q c\r\n"
+                                "LLEN {t}q\r\nLPOP {t}q 2\r\nEXISTS {t}q {t}first\r\n"),
+              ElementsAre("\"a\"", "(integer) 1", "\"b\"", "(integer) 2", "(integer) 2",
+                          "1) \"b\"\n2) \"c\"", "(integer) 1"));
+  EXPECT_THAT(AfterOneRoundTrip("LPOP {t}large\r\nLLEN {t}large\r\nRPUSH {t}large a\r\n"),
+              ElementsAre(testing::_, "(integer) 1999", "(integer) 2000"));
+  EXPECT_THAT(AfterOneRoundTrip(kCount + "GET {t}n\r\nLLEN {t}n\r\nINCR {t}n\r\n"),
+              ElementsAre("(integer) 1", "\"1\"", StartsWith("(error) WRONGTYPE"), "(integer) 2"));
+}
+
+TEST_P(RoundTrips, NoReadShowsADecisionThatIsTakenBack) {
+  Run(0, "RPUSH {t}q a b");
+  for (int i = 0; i < 100; ++i) Run(0, "SET {t}first 1 NX");
+  Owner(0).Receive("client", "LPOP {t}q\r\nLLEN {t}q\r\nRPUSH {t}q c d\r\n");
+  Owner(0).EndTurn();
+  Owner(0).TakePeerOutput();
+  cluster_.CutOff(nodes_[0]);
+  EXPECT_THAT(Replies(), testing::AllOf(SizeIs(3), Each(StartsWith("(error)"))));
+  EXPECT_EQ(Run(1, "LLEN {t}q"), "(integer) 2");
+}
+
+TEST_P(RoundTrips, AReadBehindTheDecisionOfAnotherClientOutlivesIt) {
+  Run(0, "RPUSH {t}q a b");
+  for (int i = 0; i < 100; ++i) Run(0, "SET {t}first 1 NX");
+  Owner(0).Receive("other", "LPOP {t}q\r\n");
+  Owner(0).Receive("client", "DYN.QUORUM R 1\r\nLLEN {t}q\r\nLLEN {t}q\r\n");
+  Owner(0).EndTurn();
+  Owner(0).TakePeerOutput();
+  cluster_.CutOff(nodes_[0]);
+  cluster_.Advance(2 * kSecond);
+  EXPECT_THAT(Replies(), ElementsAre("OK", "(integer) 2", "(integer) 2"));
+}
+
 TEST_P(RoundTrips, AnUpdateThatChangesNothingNeedsNoneUnderALease) {
   Run(0, "SADD {t}s a");
   Run(0, "SADD {t}s a");  // which asks for the lease
