@@ -124,8 +124,8 @@ if(TARGET process_tests)
 endif()
 
 # Debian's own Python, which has its python3-redis.
-foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order dynamo.Page dynamo.RingOfMd5
-    nothing_lost.Damage nothing_lost.Rename slow.Work slow.Kill
+foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order
+    pipeline.ReadsBetweenWrites dynamo.Page dynamo.RingOfMd5 nothing_lost.Damage nothing_lost.Rename slow.Work slow.Kill
     recovery.Cache recovery.LostDisks stored.Release02 stored.Release03
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster

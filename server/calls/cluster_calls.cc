@@ -390,7 +390,6 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
       break;
     case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
   }
-  if (only_reads) NoteReadsElsewhere(session, args);
   if (is_update) NoteUpdate(session, call, args, route, options.follows && !can_join_chain);
   const bool is_ordered =
       detour != cluster::kNoNode || ReadsByPattern(command, args) ||
@@ -429,19 +428,6 @@ void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args,
     updates.ordered_at = is_ordered ? route.node : cluster::kNoNode;
     updates.has_decision |= route.kind == Router::Route::Kind::kDecision;
     updates.has_follower |= follows;
-  }
-}
-
-// Notes which partitions of a read this node cannot serve itself, so that the client's later writes
-// to these partitions wait for the read. The indexes of the keys are in key_indexes_. For a read
-// that this node coordinates, ReadPhase::NoteAsking notes the partitions.
-void ClusterCalls::NoteReadsElsewhere(Session& session, Args args) {
-  for (const size_t index : key_indexes_) {
-    const cluster::Partition partition = cluster::PartitionOfKey(args[index]);
-    if (replica_.Owns(partition) && replica_.IsComplete(partition)) continue;
-    auto& asking = session.seen.asking();
-    if (!asking) asking = cluster::SessionContext::Asking{};
-    asking->partitions.set(partition);
   }
 }
 

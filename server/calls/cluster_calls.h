@@ -130,7 +130,6 @@ class ClusterCalls final : public Calls {
   void NoteUpdate(Session& session, PendingCall& call, Args args, const Router::Route& route,
                   bool follows);
   void VoidCaches();
-  void NoteReadsElsewhere(Session& session, Args args);
   bool EndWait(SessionId session, std::string_view error);
   bool TakeEvents(cluster::Time now);
   bool TakeResults(Now now, cluster::Time time);

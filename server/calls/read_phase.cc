@@ -222,6 +222,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   cluster::Levels levels = call.options.levels;
   if (ReadsAlone(call, now)) {
     if (const auto next = AnswerAlone(call, now)) return *next;
+    NoteAsking(call);
     levels.r = 1;
   }
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys

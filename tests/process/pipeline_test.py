@@ -1,10 +1,11 @@
-"""Random pipelines on a few keys: a cluster gives the same replies as a Redis, whatever it lets overlap."""
+"""Pipelines on a few keys: a cluster gives the same replies as a Redis, whatever it lets overlap."""
 import random
 import unittest
 
 import redis
-from lab import PATIENT, Lab
-from moving_in import random_write
+from lab import PATIENT, Lab, free_port, until
+from moving_in import ask_all, random_write
+from rolling_test import repeating
 
 # Their replies are random, or differ by design.
 LEFT_OUT = ("SPOP", "EVAL", "HINCRBYFLOAT")
@@ -69,6 +70,43 @@ class Order(unittest.TestCase):
 
     def test_three_nodes_answer_as_one_redis_with_scripts_between_the_commands(self):
         self.compare(3, pipeline_with_scripts)
+
+
+class ReadsBetweenWrites(unittest.TestCase):
+    """No read shows a later write of its pipeline, also where reads and writes take different ways."""
+    WITH_LEASES = [*PATIENT, "--dyn-lone-reads", "yes"]
+
+    def queue_at(self, node, key):
+        client = node.connect()
+        commands = [("RPUSH", key, "job"), ("LRANGE", key, 0, -1), ("LPOP", key), ("LLEN", key)]
+        return lambda: self.assertEqual(ask_all(client, commands * 10), [1, [b"job"], b"job", 0] * 10)
+
+    def test_while_nodes_join_and_leave(self):
+        lab = self.enterContext(Lab())
+        nodes = lab.cluster(3, *self.WITH_LEASES)
+        join = "--cluster-join", nodes[0].option("--cluster-join")
+
+        def commit():
+            for step in ("WAIT", 300), ("COMMIT",), ("WAIT", 300):
+                nodes[0]("CLUSTER", *step)
+
+        nodes[0]("SET", "keeps the new nodes waiting", 1)
+        more = [lab.cartwheel(*join, "--cluster-port", free_port(), *self.WITH_LEASES) for _ in range(2)]
+        until(lambda: all(node("CLUSTER NODES").count(b" connected") == 5 for node in nodes + more))
+        with repeating(*(self.queue_at(nodes[i % 3], f"queue{i}") for i in range(12))):
+            commit()
+            for node in more:
+                node("CLUSTER", "LEAVE")
+                node("CLUSTER", "WAIT", 300)
+            commit()
+
+    def test_in_two_regions(self):
+        nodes = self.enterContext(Lab()).cluster(6, *self.WITH_LEASES, linked=b" connected",
+                                                 each=lambda i: ("--cluster-region", "ew"[i % 2]))
+        queues = [self.queue_at(node, f"queue{i}") for i, node in enumerate(nodes)]
+        with repeating(*queues[2:]):
+            for queue in queues[:2] * 30:
+                queue()
 
 
 if __name__ == "__main__":

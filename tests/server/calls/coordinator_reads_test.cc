@@ -143,6 +143,24 @@ TEST_F(LoneRead, DoesNotOvertakeAReadOfItsPipelineThatAsks) {
   EXPECT_EQ(nodes_.at(third_).TakeReplies("client").size(), 3U);
 }
 
+// So it is outside the home, after a decision that the home has made for the client.
+TEST_F(LoneRead, ThatLacksAWriteOfItsClientIsNotOvertakenByTheNextOne) {
+  nodes_.Mute(first_, third_);
+  nodes_.Run(other_, "SET k new");
+  const cluster::Seen* const seen = nodes_.at(other_).session("client").seen.Find({0, "k"});
+  ASSERT_NE(seen, nullptr);
+  nodes_.at(third_).session("client").seen.Learn({0, "k"}, *seen);
+  nodes_.Stall(second_);
+  const uint64_t before = CountAt(third_, &CallCounts::lone_reads);
+  nodes_.at(third_).Receive("client", "GET k\r\nSET k later\r\n");
+  ASSERT_EQ(CountAt(third_, &CallCounts::lone_reads), before + 1);
+  nodes_.Settle();
+  EXPECT_EQ(nodes_.Run(first_, "DYN.QUORUM R 1 GET k"), "\"new\"");
+  nodes_.Resume(second_);
+  nodes_.Advance(100'000);
+  EXPECT_THAT(nodes_.at(third_).Take("client"), testing::StartsWith("$3\r\nnew\r\n"));
+}
+
 // Each runs without and with its mutation, which random faults seldom find.
 class LoneReadRule : public LoneRead, public testing::WithParamInterface<bool> {};
 INSTANTIATE_TEST_SUITE_P(IsMutated, LoneReadRule, testing::ValuesIn(WithoutAndWithFault()));

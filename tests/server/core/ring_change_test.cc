@@ -104,6 +104,30 @@ TEST_F(RingChange, AScriptWithoutDeclaredKeysNeedsATermAtANodeThatOwnsNothing) {
   EXPECT_EQ(nodes_.Run(2, kScript), "(integer) 1");
 }
 
+// The owner that goes still has a complete replica, but sends reads to one node and writes to
+// another.
+TEST_F(RingChange, AReadAtAnOwnerThatGoesShowsNoLaterWriteOfItsPipeline) {
+  cluster::Topology topology = OwnedBy({0, 1, 2});
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    topology.moves.push_back(
+        {partition, cluster::MoveStep::kSwitch, {ClusterTester::IdOf(0), ClusterTester::IdOf(1)}});
+  }
+  ChangeTo({0, 1, 2});
+  for (size_t i = 0; i < kNodes; ++i)
+    nodes_.at(i).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(i).now());
+  nodes_.Advance(kSecond);
+  for (const size_t first : {0, 1}) {
+    ASSERT_EQ(nodes_.Run(2, "SET a old"), "OK");
+    nodes_.at(2).Receive("client", "GET a\r\nSET a new\r\n");
+    nodes_.at(2).EndTurn();
+    auto said = nodes_.at(2).TakePeerOutput();
+    for (const size_t to : {first, 1 - first})
+      nodes_.Carry(2, {{ClusterTester::IdOf(to), said[ClusterTester::IdOf(to)]}});
+    nodes_.Advance(kSecond);
+    EXPECT_EQ(nodes_.at(2).Take("client"), "$3\r\nold\r\n+OK\r\n") << first;
+  }
+}
+
 TEST_F(RingChange, NewOwnersGetWhatTheyLack) {
   ChangeTo({0});
   EXPECT_EQ(nodes_.Run(0, "SET a 1"), "OK");
