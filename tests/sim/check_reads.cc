@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "tests/sim/known_before.h"
 
@@ -112,6 +113,19 @@ Violations CheckSessions(const Evidence& evidence) {
                               Text(*read) + " was read on a connection that had seen " + seen});
       }
     }
+  }
+  return violations;
+}
+
+Violations CheckPipelines(const Evidence& evidence) {
+  Violations violations;
+  std::set<std::pair<uint64_t, std::string>> shown;  // by connection
+  for (const Operation& operation : evidence.history) {
+    if (operation.writes_value() && shown.contains({operation.connection, operation.value})) {
+      violations.push_back({"P10 a read shows no later write of its connection", operation.key,
+                            operation.value + " was read by a request before its write"});
+    }
+    for (const std::string& value : operation.values) shown.emplace(operation.connection, value);
   }
   return violations;
 }

@@ -9,6 +9,9 @@ namespace cartwheel::sim {
 // finds nothing unless somebody deleted.
 Violations CheckSessions(const Evidence& evidence);
 
+// P10 too: whatever is broken, a read shows no write that its connection has sent behind it.
+Violations CheckPipelines(const Evidence& evidence);
+
 // P8: with R + W > N, or one node, and nothing broken, a read that began after a write was
 // acknowledged does not miss it: it shows it, or something that was not over when it began.
 Violations CheckStrictReads(const Evidence& evidence);

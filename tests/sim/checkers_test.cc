@@ -321,6 +321,18 @@ TEST(CheckSessions, ForgivesWhileSomethingIsBroken) {
   EXPECT_EQ(CheckSessions(script.evidence).size(), 1u);
 }
 
+TEST(CheckPipelines, FindsAReadThatShowsALaterWriteOfItsConnection) {
+  Script script;
+  script.Set("a");
+  Operation& read = script.Get("a");
+  Operation& write = script.Set("b");
+  EXPECT_TRUE(CheckPipelines(script.evidence).empty());
+  read.values = {"b"};
+  EXPECT_EQ(CheckPipelines(script.evidence).size(), 1u);
+  write.connection = 7;
+  EXPECT_TRUE(CheckPipelines(script.evidence).empty());
+}
+
 // ---- strict reads
 
 TEST(CheckStrictReads, FindsAReadThatMissesAnAcknowledgedWrite) {

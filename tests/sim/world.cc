@@ -387,6 +387,7 @@ void World::Judge(WorldResult& result) {
   add(CheckPhantoms(evidence));
   add(CheckCounters(evidence));
   add(CheckSessions(evidence));
+  add(CheckPipelines(evidence));
   add(CheckStrictReads(evidence));
   add(CheckHealedReads(evidence));
   add(CheckListings(evidence));
