@@ -222,10 +222,12 @@ void Router::Forget(const cluster::SessionContext& session) {
 void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                      Args args, const CallOptions& options, cluster::Time now) {
   ++hops_.passed_on;
-  // The client's later writes may go to another node, so they have to wait for this read.
+  // The client's later writes may go to another node, so they have to wait for this read. A script
+  // may also read keys that it has not declared.
   if (options.session != nullptr && command.HasFlag(kReadOnly)) {
     auto& asking = options.session->asking();
     if (!asking) asking = cluster::SessionContext::Asking{};
+    if (IsBlock(command)) asking->partitions.set();
     KeyIndexesOf(command, args, key_indexes_);
     for (const size_t index : key_indexes_)
       asking->partitions.set(cluster::PartitionOfKey(args[index]));

@@ -107,6 +107,7 @@ TEST_F(RingChange, AScriptWithoutDeclaredKeysNeedsATermAtANodeThatOwnsNothing) {
 // The owner that goes still has a complete replica, but sends reads to one node and writes to
 // another.
 TEST_F(RingChange, AReadAtAnOwnerThatGoesShowsNoLaterWriteOfItsPipeline) {
+  const std::string script = R"~(EVAL_RO "return redis.call('get', 'a')" 1 b)~";
   cluster::Topology topology = OwnedBy({0, 1, 2});
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
     topology.moves.push_back(
@@ -116,15 +117,17 @@ TEST_F(RingChange, AReadAtAnOwnerThatGoesShowsNoLaterWriteOfItsPipeline) {
   for (size_t i = 0; i < kNodes; ++i)
     nodes_.at(i).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(i).now());
   nodes_.Advance(kSecond);
-  for (const size_t first : {0, 1}) {
-    ASSERT_EQ(nodes_.Run(2, "SET a old"), "OK");
-    nodes_.at(2).Receive("client", "GET a\r\nSET a new\r\n");
-    nodes_.at(2).EndTurn();
-    auto said = nodes_.at(2).TakePeerOutput();
-    for (const size_t to : {first, 1 - first})
-      nodes_.Carry(2, {{ClusterTester::IdOf(to), said[ClusterTester::IdOf(to)]}});
-    nodes_.Advance(kSecond);
-    EXPECT_EQ(nodes_.at(2).Take("client"), "$3\r\nold\r\n+OK\r\n") << first;
+  for (const std::string& read : {std::string("GET a"), script}) {
+    for (const size_t first : {0, 1}) {
+      ASSERT_EQ(nodes_.Run(2, "SET a old"), "OK");
+      nodes_.at(2).Receive("client", read + "\r\nSET a new\r\n");
+      nodes_.at(2).EndTurn();
+      auto said = nodes_.at(2).TakePeerOutput();
+      for (const size_t to : {first, 1 - first})
+        nodes_.Carry(2, {{ClusterTester::IdOf(to), said[ClusterTester::IdOf(to)]}});
+      nodes_.Advance(kSecond);
+      EXPECT_EQ(nodes_.at(2).Take("client"), "$3\r\nold\r\n+OK\r\n") << read << first;
+    }
   }
 }
 
