@@ -70,7 +70,14 @@ Router::Route Router::RouteApart(const Command& command, Args args, std::span<co
   const cluster::NodeId first = CoordinatorOf(command, ordering, first_key, options.levels);
   const bool keeps_order =
       writes && first != cluster_.self && Coordinator::StandsInLine(command, ordering, keys.size());
-  if (ordering == Ordering::kLinearizable) return {Route::Kind::kDecision, first, keeps_order};
+  if (ordering == Ordering::kLinearizable) {
+    // A team refuses decisions when it hands a partition over. Only a decision that has overlapped
+    // with no other write can then be tried again.
+    const auto moves = [&](size_t index) {
+      return node_.ring().IsMovingAnywhere(cluster::PartitionOfKey(args[index]));
+    };
+    return {Route::Kind::kDecision, first, keeps_order && std::ranges::none_of(keys, moves)};
+  }
   const auto goes_with_first = [&](size_t index) {
     const cluster::KeyRef ref{options.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);

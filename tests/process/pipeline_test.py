@@ -1,4 +1,5 @@
 """Pipelines on a few keys: a cluster gives the same replies as a Redis, whatever it lets overlap."""
+import contextlib
 import random
 import unittest
 
@@ -86,9 +87,15 @@ class ReadsBetweenWrites(unittest.TestCase):
         nodes = lab.cluster(3, *self.WITH_LEASES)
         join = "--cluster-join", nodes[0].option("--cluster-join")
 
+        def try_to_commit():
+            """A member counts as reached a moment after its link stands."""
+            with contextlib.suppress(redis.ResponseError):
+                return nodes[0]("CLUSTER", "COMMIT")
+
         def commit():
-            for step in ("WAIT", 300), ("COMMIT",), ("WAIT", 300):
-                nodes[0]("CLUSTER", *step)
+            nodes[0]("CLUSTER", "WAIT", 300)
+            until(try_to_commit)
+            nodes[0]("CLUSTER", "WAIT", 300)
 
         nodes[0]("SET", "keeps the new nodes waiting", 1)
         more = [lab.cartwheel(*join, "--cluster-port", free_port(), *self.WITH_LEASES) for _ in range(2)]

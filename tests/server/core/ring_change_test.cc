@@ -2,6 +2,7 @@
 // while the change is on its way: the new owners get what they lack.
 #include <gtest/gtest.h>
 
+#include "server/calls/cluster_calls.h"
 #include "server/peers/node_driver.h"
 #include "tests/server/cluster_tester.h"
 
@@ -38,6 +39,14 @@ class RingChange : public testing::Test {
     nodes_.Settle();
     // New owners wait for 2 s before they ask others for what they lack.
     nodes_.Advance(8 * kSecond);
+  }
+  void BeginToRemoveThird(cluster::MoveStep step) {
+    cluster::Topology topology = OwnedBy({0, 1, 2});
+    for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+      topology.moves.push_back({partition, step, {ClusterTester::IdOf(0), ClusterTester::IdOf(1)}});
+    for (size_t i = 0; i < kNodes; ++i)
+      nodes_.at(i).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(i).now());
+    nodes_.Advance(kSecond);
   }
   // What the node itself has.
   std::string At(size_t node, std::string_view key) {
@@ -108,15 +117,8 @@ TEST_F(RingChange, AScriptWithoutDeclaredKeysNeedsATermAtANodeThatOwnsNothing) {
 // another.
 TEST_F(RingChange, AReadAtAnOwnerThatGoesShowsNoLaterWriteOfItsPipeline) {
   const std::string script = R"~(EVAL_RO "return redis.call('get', 'a')" 1 b)~";
-  cluster::Topology topology = OwnedBy({0, 1, 2});
-  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
-    topology.moves.push_back(
-        {partition, cluster::MoveStep::kSwitch, {ClusterTester::IdOf(0), ClusterTester::IdOf(1)}});
-  }
   ChangeTo({0, 1, 2});
-  for (size_t i = 0; i < kNodes; ++i)
-    nodes_.at(i).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(i).now());
-  nodes_.Advance(kSecond);
+  BeginToRemoveThird(cluster::MoveStep::kSwitch);
   for (const std::string& read : {std::string("GET a"), script}) {
     for (const size_t first : {0, 1}) {
       ASSERT_EQ(nodes_.Run(2, "SET a old"), "OK");
@@ -129,6 +131,25 @@ TEST_F(RingChange, AReadAtAnOwnerThatGoesShowsNoLaterWriteOfItsPipeline) {
       EXPECT_EQ(nodes_.at(2).Take("client"), "$3\r\nold\r\n+OK\r\n") << read << first;
     }
   }
+}
+
+// One that had overlapped could not be tried again when its team hands the partition over.
+TEST_F(RingChange, DecisionsOfAPipelineDoNotOverlapWhileTheirPartitionMoves) {
+  ChangeTo({0, 1, 2});
+  const size_t gateway = nodes_.NodesFor("a")[2];
+  const auto forwarded_at_once = [&] {
+    for (int i = 0; i < 100; ++i) nodes_.Run(gateway, "SETNX a 1");  // none is refused
+    const auto& hops = nodes_.at(gateway).server().parts().cluster_calls->hops();
+    const uint64_t before = hops.passed_on;
+    nodes_.at(gateway).Receive("client", "SETNX a 2\r\nDEL a\r\nSETNX a 3\r\n");
+    const uint64_t forwarded = hops.passed_on - before;
+    nodes_.Advance(kSecond);
+    EXPECT_EQ(nodes_.at(gateway).Take("client"), ":0\r\n:1\r\n:1\r\n");
+    return forwarded;
+  };
+  EXPECT_EQ(forwarded_at_once(), 3U);
+  BeginToRemoveThird(cluster::MoveStep::kPrepare);
+  EXPECT_EQ(forwarded_at_once(), 1U);
 }
 
 TEST_F(RingChange, NewOwnersGetWhatTheyLack) {
