@@ -1,7 +1,9 @@
 #include "cluster/replica/page_merger.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "cluster/record/apply.h"
 #include "cluster/record/owned_container.h"
@@ -10,6 +12,26 @@
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+// A page of this replica is cut where one of `theirs` begins or ends within it. Returns a place in
+// each part of such a page that none of `theirs` brings.
+std::vector<ItemPlace> PlacesOfRests(const PageDirectory& directory, std::span<const Page> theirs) {
+  std::vector<ItemPlace> rests;
+  const auto note = [&](ItemPlace inside, ItemPlace beside) {
+    const PageDirectory::Entry here = directory.At(inside);
+    const auto brings = [beside](const Page& page) { return page.range.Has(beside); };
+    if (here.items > 0 && here.range.Has(beside) && std::ranges::none_of(theirs, brings))
+      rests.push_back(beside);
+  };
+  for (const Page& page : theirs) {
+    note(page.range.first, page.range.first.previous());
+    note(page.range.last, page.range.last.next());
+  }
+  return rests;
+}
+
+}  // namespace
 
 PageMerger::PageMerger(PageStore& pages, Rule rule, std::span<const Dot> dots)
     : pages_(pages), records_(pages.records()), rule_(rule), dots_(dots.begin(), dots.end()) {
@@ -75,8 +97,14 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
     // If this node no longer has peers, Clear may have erased the root because no pages were left.
     if (pages_.Find(record.store_key) == nullptr) return std::unexpected(Refusal::kStale);
   }
+  const std::vector<ItemPlace> rests = PlacesOfRests(large_->directory, pages);
   const bool is_sound =
       std::ranges::all_of(pages, [this](const Page& page) { return MergePage(page); });
+  // This replica has missed a split, which may have cut the rest too. If the dot of that write has
+  // come with these pages, nothing else starts a comparison.
+  merged_.may_differ |= rule_ == Rule::kCopy && std::ranges::any_of(rests, [this](ItemPlace rest) {
+                          return large_->directory.At(rest).items > 0;
+                        });
   pages_.Settle(*large_, strays_);
   if (!is_sound) return std::unexpected(Refusal::kFailed);
   return std::move(merged_);

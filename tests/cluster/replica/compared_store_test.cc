@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -305,6 +306,38 @@ TEST_F(ComparedStore, AKeyThatIsWrittenAgainIsComparedIfItsWriterHasForgottenThe
     cluster::Put(root, Version{.dot = write, .value_dot = write, .hlc = {}, .bytes = "again"});
     ASSERT_TRUE(store_->merger().MergeCopy({0, key}, root, {&write, 1}, kNowMs, Cause::kCopy));
     EXPECT_EQ(store_->merger().TakeDoubted().size(), has_forgotten ? 1U : 0U);
+  }
+}
+
+// The write that adds the third item splits the collection into a page for each item.
+TEST_F(ComparedStore, ACollectionIsComparedIfOnlyOnePageOfASplitHasCome) {
+  for (const bool has_all_pages : {true, false}) {
+    const std::string key = Key(has_all_pages ? 0 : 1);
+    Container small;
+    Container paged;
+    std::vector<Page>& pages = paged.paging.emplace().pages;
+    Dot dot{ActorId{has_all_pages ? 77U : 78U}, 0};
+    while (dot.number < 3) {
+      small.context = paged.context;
+      paged.context = {};
+      paged.context.AppendInterval({dot.actor, 1, ++dot.number});
+      const Element item{.dot = dot, .hlc = {}, .type = Type::kList, .order = dot.number << 60};
+      PageRange range = QuarterOf(item.type);
+      if (!pages.empty()) {
+        range.first = item.place();
+        pages.back().range.last = range.first.previous();
+        small.elements.push_back(pages.back().container.elements[0]);
+      }
+      pages.push_back({range, {}});
+      pages.back().container.elements.push_back(item);
+    }
+    for (Page& page : pages) page.container.context = paged.context;
+    if (!has_all_pages) pages.erase(pages.begin(), pages.end() - 1);
+    ASSERT_TRUE(store_->merger().MergeCopy({0, key}, small, {}, kNowMs, Cause::kCopy));
+    ASSERT_TRUE(store_->merger().MergeCopy({0, key}, paged, {}, kNowMs, Cause::kCopy));
+    ASSERT_TRUE(Commit());
+    ASSERT_TRUE(store_->vnodes().Of(At()).received.Has(dot)) << "so no gap is left";
+    EXPECT_EQ(store_->merger().TakeDoubted().size(), has_all_pages ? 0U : 1U);
   }
 }
 
