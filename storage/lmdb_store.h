@@ -42,8 +42,8 @@ class LmdbStore {
   // Unmaps the pages that were read, which the system's page cache keeps. Any thread, but not while
   // the map grows.
   void ReleasePages() const;
-  // Returns how much of any file the process has mapped since then. Counting reads or faults would
-  // not do: how many pages a fault maps depends on the kernel and the file system.
+  // Returns how much of any file the process has mapped since ReleasePages. Counting reads or
+  // faults would not do: how many pages a fault maps depends on the kernel and the file system.
   uint64_t BytesMapped() const;
   // Of the pages that are not in use.
   uint64_t FreeBytes() const;
