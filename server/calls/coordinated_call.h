@@ -127,6 +127,10 @@ struct CoordinatedCall : CallProgress {
 
   // Whether the command names one key, and has used no other.
   bool has_one_key() const { return request.keys.size() == 1 && request.more_keys.empty(); }
+  // Whether the call writes without looking, and is neither a decision nor a second attempt.
+  bool is_plain_blind_write() const {
+    return access == Access::kBlindWrite && !decision && options.lost_at == cluster::kNoNode;
+  }
   // Returns what the client has seen of the key, or nullptr if it has seen nothing.
   const cluster::Seen* SeenOf(size_t key) const;
 

@@ -30,6 +30,13 @@ constexpr std::string_view kAsksForEver =
 constexpr Failure kOvertakes = {
     "TRYAGAIN the script before this one has not run yet; nothing was done", Status::kRetry};
 
+// A plain blind write must not fail with its read. It then replaces only what this replica has.
+CallStage SpareBlindWrite(CoordinatedCall& call, CallStage after_read) {
+  if (after_read != CallStage::kHasReply || !call.is_plain_blind_write()) return after_read;
+  call.result.reply = {};
+  return CallStage::kRun;
+}
+
 }  // namespace
 
 Coordinator::Coordinator(cluster::Node& node, cluster::Replica& store, Executor& executor,
@@ -116,7 +123,7 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
       case kAskForTerm: next = terms_.AskForTerm(call, now); break;
       case kHasTerm: next = terms_.OnHasTerm(call, now); break;
       case kRead: next = reads_.Begin(call, now); break;
-      case kHasRead: next = reads_.OnHasRead(call, now); break;
+      case kHasRead: next = SpareBlindWrite(call, reads_.OnHasRead(call, now)); break;
       case kRun: next = writes_.Run(call, now); break;
       case kWriteSlice: next = writes_.WriteSlice(call, now); break;
 
@@ -149,7 +156,7 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
   }
   if (IsSecondAttempt(call)) return CallStage::kRead;
   if (call.decision || terms_.BeginDecision(call, now)) return CallStage::kAskForTerm;
-  if (call.access == Access::kBlindWrite || freshness_.CountsLocally(call)) return CallStage::kRun;
+  if (freshness_.MayWriteBlindly(call) || freshness_.CountsLocally(call)) return CallStage::kRun;
   if (reads_.ReadsBlockLocally(call, now)) return CallStage::kBlockIsReady;
   call.skips_read = freshness_.MaySkipRead(call);
   return call.skips_read ? CallStage::kRun : CallStage::kRead;

@@ -52,6 +52,19 @@ bool Freshness::CountsLocally(const CoordinatedCall& call) {
   return store_.IsComplete(partition) && HasReceived(call.SeenOf(0), partition);
 }
 
+bool Freshness::MayWriteBlindly(const CoordinatedCall& call) {
+  if (call.access != Access::kBlindWrite) return false;
+  const auto has_lost_nothing = [&](size_t key) {
+    const cluster::Partition partition = call.PartitionOf(key);
+    if (!store_.Owns(partition)) return true;
+    const auto bytes = store_.SoundBytes(call.request.keys[key]);
+    return bytes && store_.IsComplete(partition) && (*bytes > 0 || KnowsMissingKeys(partition));
+  };
+  return store_.is_alone() ||
+         std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
+                             has_lost_nothing);
+}
+
 // Whether a read of the partition would bring the call nothing new. With R=1 or without peers, a
 // read asks only this replica. Unless the call is a decision, it is then enough that this replica
 // may answer local reads.

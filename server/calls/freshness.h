@@ -34,6 +34,10 @@ class Freshness {
   // Whether the call is an increment that may run without a read. The increments of different nodes
   // add up in a merge, so a complete replica need not first read the increments that it lacks.
   bool CountsLocally(const CoordinatedCall& call);
+  // Whether the call is a blind write that may run without a read. It replaces what this replica
+  // has of its keys, so an owner that may have lost one of their records has to read first. The
+  // client's session cannot make up for the loss: it leaves out the writes that all owners had.
+  bool MayWriteBlindly(const CoordinatedCall& call);
   // Whether the call is a plain update that may run without a read.
   bool MaySkipRead(const CoordinatedCall& call);
   // Whether a decision may use its key with the index `key` without a read.

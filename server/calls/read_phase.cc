@@ -236,6 +236,9 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
       with_pages.Append(*seen->in_pages);
       with_pages.Join(*std::exchange(session, &with_pages));
     }
+    // A blind write asks only for what this replica has lost. Any complete owner has that.
+    if (call.is_plain_blind_write())
+      levels.r = store_.IsComplete(call.PartitionOf(i)) ? call.options.levels.r : 1;
     const bool has_pages = store_.pages().has_any();
     const auto request = node_.BeginRead(
         call.request.keys[i], levels, session, now,

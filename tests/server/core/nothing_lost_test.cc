@@ -148,6 +148,50 @@ INSTANTIATE_TEST_SUITE_P(Commands, UpdateOnDamagedDisk,
                          testing::Values("APPEND k b",
                                          "EVAL \"redis.call('append', 'k', 'b')\" 0"));
 
+// The parameter says whether the store key is damaged, or the record.
+class SetOnDamagedDisk : public DamagedDisk, public testing::WithParamInterface<bool> {
+ protected:
+  void DamageCoordinator() {
+    cluster_.Advance(kSecond / 10);
+    Damage(0, GetParam());
+  }
+};
+
+TEST_P(SetOnDamagedDisk, ReplacesTheValueThatItsCoordinatorHasLost) {
+  Run(1, "SET k old");
+  DamageCoordinator();
+  EXPECT_EQ(Run(1, "SET k new PX 500"), "OK");
+  ExpectEverywhere("GET k", "(nil)");
+}
+
+TEST_P(SetOnDamagedDisk, ReplacesACountWithOneOwnerAway) {
+  Run(1, "INCRBY k 5");
+  DamageCoordinator();
+  CutOff(2);
+  EXPECT_EQ(Run(0, "MSET k 1 {k}2 2"), "OK");
+  cluster_.HealAll();
+  ExpectEverywhere("GET k", "\"1\"");
+}
+
+TEST_P(SetOnDamagedDisk, KeepsItsPlaceInAPipeline) {
+  Run(1, "SET k old");
+  DamageCoordinator();
+  At(1).Receive("client", "SET k a\r\nAPPEND k b\r\nSET k c\r\nAPPEND k d\r\nGET k\r\n");
+  cluster_.Advance(kSecond);
+  EXPECT_EQ(At(1).Take("client"), "+OK\r\n:2\r\n+OK\r\n:2\r\n$2\r\ncd\r\n");
+}
+
+TEST_P(SetOnDamagedDisk, GoesOnIfNoOtherOwnerAnswers) {
+  Run(0, "SET k old");
+  DamageCoordinator();
+  CutOff(0);
+  EXPECT_EQ(Run(0, "DYN.QUORUM W 1 SET k new"), "OK");
+  cluster_.HealAll();
+  ExpectEverywhere("GET k", "\"new\"");
+}
+
+INSTANTIATE_TEST_SUITE_P(OfStoreKey, SetOnDamagedDisk, testing::Bool());
+
 TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
   Run(0, "RPUSH k a b c");
   Damage(1, true);
