@@ -56,11 +56,11 @@ bool Freshness::MayWriteBlindly(const CoordinatedCall& call) {
   if (call.access != Access::kBlindWrite) return false;
   const auto has_lost_nothing = [&](size_t key) {
     const cluster::Partition partition = call.PartitionOf(key);
-    if (!store_.Owns(partition)) return true;
-    const auto bytes = store_.SoundBytes(call.request.keys[key]);
-    return bytes && store_.IsComplete(partition) && (*bytes > 0 || KnowsMissingKeys(partition));
+    return !store_.Owns(partition) ||
+           (store_.SoundBytes(call.request.keys[key]) && store_.IsComplete(partition));
   };
-  return store_.is_alone() ||
+  // With W=1, the client has asked to wait for no other node.
+  return store_.is_alone() || call.options.levels.w == 1 ||
          std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
                              has_lost_nothing);
 }

@@ -225,6 +225,8 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
     NoteAsking(call);
     levels.r = 1;
   }
+  // A blind write asks only for what this replica has lost. Any complete owner has that.
+  if (call.is_plain_blind_write()) levels.r = 1;
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys
   // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());
@@ -236,9 +238,6 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
       with_pages.Append(*seen->in_pages);
       with_pages.Join(*std::exchange(session, &with_pages));
     }
-    // A blind write asks only for what this replica has lost. Any complete owner has that.
-    if (call.is_plain_blind_write())
-      levels.r = store_.IsComplete(call.PartitionOf(i)) ? call.options.levels.r : 1;
     const bool has_pages = store_.pages().has_any();
     const auto request = node_.BeginRead(
         call.request.keys[i], levels, session, now,

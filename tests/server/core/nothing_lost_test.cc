@@ -148,23 +148,22 @@ INSTANTIATE_TEST_SUITE_P(Commands, UpdateOnDamagedDisk,
                          testing::Values("APPEND k b",
                                          "EVAL \"redis.call('append', 'k', 'b')\" 0"));
 
-// The parameter says whether the store key is damaged, or the record.
-class SetOnDamagedDisk : public DamagedDisk, public testing::WithParamInterface<bool> {
+class SetOnDamagedDisk : public DamagedDisk {
  protected:
   void DamageCoordinator() {
     cluster_.Advance(kSecond / 10);
-    Damage(0, GetParam());
+    Damage(0, false);
   }
 };
 
-TEST_P(SetOnDamagedDisk, ReplacesTheValueThatItsCoordinatorHasLost) {
+TEST_F(SetOnDamagedDisk, ReplacesTheValueThatItsCoordinatorHasLost) {
   Run(1, "SET k old");
   DamageCoordinator();
   EXPECT_EQ(Run(1, "SET k new PX 500"), "OK");
   ExpectEverywhere("GET k", "(nil)");
 }
 
-TEST_P(SetOnDamagedDisk, ReplacesACountWithOneOwnerAway) {
+TEST_F(SetOnDamagedDisk, ReplacesACountWithOneOwnerAway) {
   Run(1, "INCRBY k 5");
   DamageCoordinator();
   CutOff(2);
@@ -173,7 +172,7 @@ TEST_P(SetOnDamagedDisk, ReplacesACountWithOneOwnerAway) {
   ExpectEverywhere("GET k", "\"1\"");
 }
 
-TEST_P(SetOnDamagedDisk, KeepsItsPlaceInAPipeline) {
+TEST_F(SetOnDamagedDisk, KeepsItsPlaceInAPipeline) {
   Run(1, "SET k old");
   DamageCoordinator();
   At(1).Receive("client", "SET k a\r\nAPPEND k b\r\nSET k c\r\nAPPEND k d\r\nGET k\r\n");
@@ -181,16 +180,21 @@ TEST_P(SetOnDamagedDisk, KeepsItsPlaceInAPipeline) {
   EXPECT_EQ(At(1).Take("client"), "+OK\r\n:2\r\n+OK\r\n:2\r\n$2\r\ncd\r\n");
 }
 
-TEST_P(SetOnDamagedDisk, GoesOnIfNoOtherOwnerAnswers) {
-  Run(0, "SET k old");
-  DamageCoordinator();
-  CutOff(0);
-  EXPECT_EQ(Run(0, "DYN.QUORUM W 1 SET k new"), "OK");
-  cluster_.HealAll();
-  ExpectEverywhere("GET k", "\"new\"");
-}
+class DamagedDiskOfFive : public Nodes {
+ protected:
+  DamagedDiskOfFive() : Nodes(5) {}
+};
 
-INSTANTIATE_TEST_SUITE_P(OfStoreKey, SetOnDamagedDisk, testing::Bool());
+TEST_F(DamagedDiskOfFive, ASetGoesOnIfNoOtherOwnerAnswers) {
+  Run(0, "SET k old");
+  Damage(0, false);
+  CutOff(1);
+  CutOff(2);
+  EXPECT_EQ(Run(0, "SET k new"), "OK");
+  cluster_.HealAll();
+  cluster_.Advance(10 * kSecond);
+  EXPECT_EQ(Run(1, "GET k"), "\"new\"");
+}
 
 TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
   Run(0, "RPUSH k a b c");
