@@ -7,12 +7,25 @@
 #include "server/shell/uv_relay.h"
 
 namespace cartwheel::server {
+namespace {
+
+// With its first stream, a libuv loop opens a file that it keeps for ever. If that happened while
+// no file is free, the thread could take the descriptor of an acceptor's reserve (uv_acceptor.h).
+void OpenFileOfLoop(uv_loop_t* loop) {
+  auto* const stream = new uv_tcp_t;
+  uv_tcp_init(loop, stream);
+  uv_close(reinterpret_cast<uv_handle_t*>(stream),
+           [](uv_handle_t* closed) { delete reinterpret_cast<uv_tcp_t*>(closed); });
+}
+
+}  // namespace
 
 std::expected<std::unique_ptr<UvIoThread>, std::string> UvIoThread::Start(
     uv_loop_t* main_loop, std::function<void(IoReport&)> receive) {
   std::unique_ptr<UvIoThread> io(new UvIoThread);
   if (const int code = uv_loop_init(&io->loop_); code != 0)
     return std::unexpected(uv_strerror(code));
+  OpenFileOfLoop(&io->loop_);
   io->reports_.Open(main_loop, std::move(receive));
   io->orders_.Open(&io->loop_, [io = io.get()](IoOrder& order) { io->Obey(order); });
   // Signals are for the main thread; a thread inherits the mask of its maker.

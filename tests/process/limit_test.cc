@@ -1,6 +1,7 @@
 // Every limit with real sockets: how many clients, how long they may idle, how much they are owed.
 #include <arpa/inet.h>
 #include <chrono>
+#include <filesystem>
 #include <ifaddrs.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
@@ -97,6 +98,26 @@ TEST(Limit, WithoutFreeFilesNewClientsAreClosedAndOldOnesServed) {
     EXPECT_EQ(client.Call({"SET", "key", "new"}), "OK");
   }
   EXPECT_TRUE(Eventually([&] { return Client(server.port()).Call({"GET", "key"}) == "new"; }));
+}
+
+// Otherwise a thread could take the last free descriptor, with which new clients are turned away.
+TEST(Limit, ClientsThatHaveLeftLeaveNoFileOpen) {
+  ServerProcess server({"--checkpoint-interval", "0"});
+  Client first(server.port());
+  ASSERT_EQ(first.Call({"PING"}), "PONG");
+  const auto open_files = [directory = "/proc/" + std::to_string(server.run().pid()) + "/fd"] {
+    return std::ranges::distance(std::filesystem::directory_iterator(directory));
+  };
+  const auto before = open_files();
+  {
+    std::vector<Client> clients;
+    for (int i = 0; i < 10; ++i) {
+      clients.emplace_back(server.port());
+      ASSERT_EQ(clients.back().Call({"PING"}), "PONG");
+    }
+    EXPECT_GT(open_files(), before);
+  }
+  EXPECT_TRUE(Eventually([&] { return open_files() <= before; }));
 }
 
 // What is open stays open when the limit falls below it, and nothing that is given up comes back.
