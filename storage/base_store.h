@@ -21,6 +21,9 @@ class BaseReader : public Reader {
   // Fixes the state that is read now rather than at the first read. False: it cannot be read.
   virtual bool Begin() = 0;
   virtual void EndTurn() = 0;
+  // As Get. If the key is not found, this fills `neighbours`.
+  virtual std::optional<std::string_view> Search(Keyspace keyspace, std::string_view key,
+                                                 Neighbours& neighbours) = 0;
 };
 
 class BaseStore {

@@ -178,17 +178,19 @@ void DurableEngine::ReplaySplice(const LogOperation& splice) {
 // ---- a turn
 
 std::optional<std::string_view> DurableEngine::Get(Keyspace keyspace, std::string_view key) {
-  return Find(keyspace, key).transform([](const Found& found) { return found.value; });
+  return Find(keyspace, key, nullptr).transform([](const Found& found) { return found.value; });
 }
 
-std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_view key) {
+std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_view key,
+                                                 Neighbours* neighbours) {
   const uint64_t hash = HashIndex::HashOf(key);
   const MemoryTable::Found found = table_.Find(keyspace, key, hash);
   if (found.state == MemoryTable::State::kValue) [[likely]]
     return Found{found.value, found.is_sound};
   if (found.state == MemoryTable::State::kDeleted) return std::nullopt;
   CountBaseRead();
-  const auto value = reader_->Get(keyspace, key);
+  const auto value = neighbours == nullptr ? reader_->Get(keyspace, key)
+                                           : reader_->Search(keyspace, key, *neighbours);
   if (!value) return std::nullopt;
   maybe_mapped_ += value->size() * kMappedPerValueByte;
   table_.Cache(keyspace, key, hash, *value);

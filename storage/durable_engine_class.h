@@ -40,7 +40,8 @@ class DurableEngine : public Engine {
   Result<void> Recover();
 
   std::optional<std::string_view> Get(Keyspace keyspace, std::string_view key) override;
-  std::optional<Found> Find(Keyspace keyspace, std::string_view key) override;
+  std::optional<Found> Find(Keyspace keyspace, std::string_view key,
+                            Neighbours* neighbours) override;
   void NoteSound(Keyspace keyspace, std::string_view key) override {
     table_.NoteSound(keyspace, key);
   }

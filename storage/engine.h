@@ -6,6 +6,7 @@
 // engine.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <expected>
 #include <memory>
@@ -62,6 +63,15 @@ class Cursor {
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
 };
+
+// One of the two records between which a search of the data file has ended without finding its key.
+// A record whose key is damaged keeps its place in the file. So it is a neighbour in the search for
+// its right key, and in every other search that it misleads.
+struct Neighbour {
+  std::string_view key;  // empty if there is no such record
+  std::string_view value;
+};
+using Neighbours = std::array<Neighbour, 2>;
 
 class Reader {
  public:
@@ -151,8 +161,10 @@ class Engine : public Reader {
     // need not verify a checksum of its own.
     bool is_sound = false;
   };
-  // As Get.
-  virtual std::optional<Found> Find(Keyspace keyspace, std::string_view key) {
+  // As Get. If the data file was searched in vain, this fills `neighbours`, which may be nullptr.
+  // They are as the file has them, so they may have been changed or deleted since the last flush.
+  virtual std::optional<Found> Find(Keyspace keyspace, std::string_view key,
+                                    Neighbours* /*neighbours*/) {
     return Get(keyspace, key).transform([](std::string_view value) { return Found{value}; });
   }
   // The caller has verified the key's present value.

@@ -79,6 +79,14 @@ class LmdbStoreCursor : public Cursor {
   std::string_view value_;
 };
 
+// Of a bucket, this returns the first record. If that does not belong under the bucket's key, one
+// of the two keys is damaged. The record then gets the bucket's key, which is not its right one.
+Neighbour NeighbourOf(std::string_view key, std::string_view value) {
+  if (key.size() != kStoredLongKeyBytes) return {key, value};
+  const BucketReader first(value);
+  return {StoredKey(first.key()).view() == key ? first.key() : key, first.value()};
+}
+
 }  // namespace
 
 void LmdbReader::EndTurn() {
@@ -106,34 +114,66 @@ MDB_txn* LmdbReader::Txn() {
   return txn_.get();
 }
 
-std::optional<std::string_view> LmdbReader::Get(Keyspace keyspace, std::string_view key) {
-  MDB_txn* txn = Txn();
-  if (txn == nullptr || key.empty()) return std::nullopt;
-  const StoredKey stored(key);
-  MDB_val at = ToVal(stored.view());
-  MDB_val value;
-  const int code = mdb_get(txn, store_.dbi(keyspace), &at, &value);
-  if (code == MDB_NOTFOUND) return std::nullopt;
-  if (code != 0) {
-    failure_ = LmdbError(code, store_.data_file());
-    return std::nullopt;
+// Returns nullptr if the store cannot be read.
+LmdbCursor LmdbReader::OpenCursor(Keyspace keyspace) {
+  MDB_cursor* cursor = nullptr;
+  if (MDB_txn* txn = Txn(); txn != nullptr) {
+    const int code = mdb_cursor_open(txn, store_.dbi(keyspace), &cursor);
+    if (code != 0) failure_ = LmdbError(code, store_.data_file());
   }
-  if (!stored.is_bucket()) [[likely]]
-    return ToView(value);
-  BucketReader record(ToView(value));
+  return LmdbCursor(cursor);
+}
+
+// Whether the read that has returned `code` has found a record. Stores the error of a failed read.
+bool LmdbReader::HasFound(int code) {
+  if (code != 0 && code != MDB_NOTFOUND) failure_ = LmdbError(code, store_.data_file());
+  return code == 0;
+}
+
+std::optional<std::string_view> LmdbReader::FindInBucket(std::string_view bucket,
+                                                         std::string_view key) {
+  BucketReader record(bucket);
   while (record.Valid() && record.key() != key) record.Next();
   if (record.malformed()) failure_ = LmdbError(MDB_CORRUPTED, store_.data_file());
   if (!record.Valid()) return std::nullopt;
   return record.value();
 }
 
-std::unique_ptr<Cursor> LmdbReader::NewCursor(Keyspace keyspace) {
-  MDB_cursor* cursor = nullptr;
-  if (MDB_txn* txn = Txn(); txn != nullptr) {
-    const int code = mdb_cursor_open(txn, store_.dbi(keyspace), &cursor);
-    if (code != 0) failure_ = LmdbError(code, store_.data_file());
+std::optional<std::string_view> LmdbReader::Get(Keyspace keyspace, std::string_view key) {
+  MDB_txn* txn = Txn();
+  if (txn == nullptr || key.empty()) return std::nullopt;
+  const StoredKey stored(key);
+  MDB_val at = ToVal(stored.view());
+  MDB_val value;
+  if (!HasFound(mdb_get(txn, store_.dbi(keyspace), &at, &value))) return std::nullopt;
+  if (!stored.is_bucket()) [[likely]]
+    return ToView(value);
+  return FindInBucket(ToView(value), key);
+}
+
+// The cursor is a new one, since LMDB searches only the page of a used cursor if the key seems to
+// belong there. A damaged key at the end of that page would then hide records of other pages.
+std::optional<std::string_view> LmdbReader::Search(Keyspace keyspace, std::string_view key,
+                                                   Neighbours& neighbours) {
+  const LmdbCursor cursor = OpenCursor(keyspace);
+  if (cursor == nullptr || key.empty()) return std::nullopt;
+  const StoredKey stored(key);
+  MDB_val at = ToVal(stored.view());
+  MDB_val value;
+  const bool has_next = HasFound(mdb_cursor_get(cursor.get(), &at, &value, MDB_SET_RANGE));
+  if (has_next && ToView(at) == stored.view()) {
+    if (!stored.is_bucket()) [[likely]]
+      return ToView(value);
+    if (const auto found = FindInBucket(ToView(value), key)) return found;
   }
-  return std::make_unique<LmdbStoreCursor>(LmdbCursor(cursor), store_, failure_);
+  if (has_next) neighbours[1] = NeighbourOf(ToView(at), ToView(value));
+  if (HasFound(mdb_cursor_get(cursor.get(), &at, &value, has_next ? MDB_PREV : MDB_LAST)))
+    neighbours[0] = NeighbourOf(ToView(at), ToView(value));
+  return std::nullopt;
+}
+
+std::unique_ptr<Cursor> LmdbReader::NewCursor(Keyspace keyspace) {
+  return std::make_unique<LmdbStoreCursor>(OpenCursor(keyspace), store_, failure_);
 }
 
 }  // namespace cartwheel::storage

@@ -24,10 +24,15 @@ class LmdbReader : public BaseReader {
   void EndTurn() override;
 
   std::optional<std::string_view> Get(Keyspace keyspace, std::string_view key) override;
+  std::optional<std::string_view> Search(Keyspace keyspace, std::string_view key,
+                                         Neighbours& neighbours) override;
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
 
  private:
   MDB_txn* Txn();
+  LmdbCursor OpenCursor(Keyspace keyspace);
+  bool HasFound(int code);
+  std::optional<std::string_view> FindInBucket(std::string_view bucket, std::string_view key);
 
   const LmdbStore& store_;
   std::optional<Error>& failure_;

@@ -66,6 +66,12 @@ std::optional<StoreKeyParts> DecodeStoreKey(std::string_view bytes) {
   return parts;
 }
 
+bool HasHashOfItsKey(std::string_view store_key) {
+  if (store_key.size() < kStoreKeyPrefix) return false;
+  const std::string_view key = store_key.substr(kStoreKeyPrefix);
+  return LoadBig<8>(store_key.data() + kHashAt) == XXH3_64bits(key.data(), key.size());
+}
+
 // The same key of two databases is two keys.
 uint64_t UseHashOf(std::string_view store_key) {
   return LoadBig<8>(store_key.data() + kHashAt) +

@@ -22,7 +22,8 @@
 
 namespace cartwheel::cluster {
 
-inline constexpr size_t kStoreKeyPrefix = 2 + 1 + 8;
+inline constexpr size_t kSlotAndDatabaseBytes = 2 + 1;
+inline constexpr size_t kStoreKeyPrefix = kSlotAndDatabaseBytes + 8;
 
 struct StoreKeyParts {
   Slot slot;
@@ -55,6 +56,9 @@ constexpr Database PagesOf(Database database) {
 // nullopt when the bytes are no store key (too short, slot or database out of range). `key` is a
 // view.
 std::optional<StoreKeyParts> DecodeStoreKey(std::string_view bytes);
+
+// Whether the hash in the store key is that of its key. That never holds for a page's store key.
+bool HasHashOfItsKey(std::string_view store_key);
 
 // By what a usage sketch (usage_sketch.h) knows the key. `store_key` is one.
 uint64_t UseHashOf(std::string_view store_key);

@@ -97,7 +97,7 @@ class CopyMerger {
                                                std::span<const Dot> dots, Gone gone, int64_t now_ms,
                                                NodeId from = kNoNode);
   // Returns the partitions in which a merge has found, since the last call, that a record may be
-  // lost. A partition can be in the result more than once.
+  // lost, or that the owners' pages may differ. A partition can be in the result more than once.
   std::vector<Partition> TakeDoubted() { return std::exchange(doubted_, {}); }
   // Ends the partition's rebuild. Call it when the other owners have sent all that they have. A
   // record that is still damaged then belongs to a key that they have deleted, and is erased.

@@ -34,10 +34,15 @@ class Losses {
   }
   // Notes that any record of the partition may be lost, and makes the partition rebuild.
   void NoteAll(Partition partition);
+  // Call this when the data file has no record under `store_key`. A neighbour whose store key is
+  // damaged may be that record, or may hide it. This notes such neighbours, and returns whether
+  // there is one.
+  bool NoteDamaged(std::string_view store_key, const storage::Neighbours& neighbours);
   // Call this when another replica has a write to the key that this replica has received, but no
-  // longer has any trace of. Usually the key was deleted and its tombstone forgotten. But a record
-  // whose store key is damaged cannot be found either. So this checks the records in and around the
-  // key's slot, and notes the damaged ones. Each slot is checked at most once a second.
+  // longer has any trace of. Usually the key was deleted and its tombstone forgotten. But the
+  // record may have a damaged store key, and a flush may have moved it away from its neighbours. So
+  // this checks the records in and around the key's slot, and notes the damaged ones. Each slot is
+  // checked at most once a second.
   void LookAround(std::string_view store_key, int64_t now_ms);
 
   // Returns the store keys of the partition's records that Note has reported since the last call.
@@ -50,6 +55,7 @@ class Losses {
 
  private:
   static uint64_t IdOf(Partition partition, std::string_view store_key);
+  bool IsStillStored(const storage::Neighbour& neighbour);
 
   storage::Engine* engine_;
   Vnodes* vnodes_;

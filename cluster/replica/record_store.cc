@@ -95,16 +95,31 @@ void RecordStore::Recount(const DatabaseCounts& counts) {
 
 // ---- one record
 
+// A missing page needs no look at its neighbours, since its directory lists it. After the rebuild,
+// a key is absent even if the damaged record could not be erased.
+std::expected<storage::Engine::Found, StoredRecord::State> RecordStore::Find(
+    std::string_view store_key) {
+  const Partition partition = PartitionOf(SlotIn(store_key));
+  const bool may_rebuild = !ownership_.alone && ownership_.Owns(partition) && !IsPageKey(store_key);
+  storage::Neighbours neighbours;
+  const auto found = engine_->Find(Keyspace::kData, store_key, may_rebuild ? &neighbours : nullptr);
+  if (found) return *found;
+  const bool may_be_lost = losses_.NoteDamaged(store_key, neighbours) && !IsComplete(partition);
+  return std::unexpected(may_be_lost ? StoredRecord::State::kDamaged
+                                     : StoredRecord::State::kAbsent);
+}
+
 void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.packed.clear();
-  const auto stored = engine_->Find(Keyspace::kData, record.store_key);
+  const auto stored = Find(record.store_key);
   record.digest = 0;
   record.base.reset();
   record.items_bytes_before = 0;
   record.is_tombstone = false;
   record.gone_at = record.fields_due = kNoExpiry;
   if (!stored) {
-    record.state = StoredRecord::State::kAbsent;
+    record.state = stored.error();
+    record.fault = ContainerFault::kChecksum;
     record.counted = false;
     record.bytes = 0;
     record.container.clear();

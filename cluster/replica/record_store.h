@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <span>
 #include <string>
@@ -112,6 +113,10 @@ class RecordStore {
   RecordStore(storage::Engine& engine, const DatabaseCounts& counts, uint64_t actor_seed,
               const Ownership& ownership, std::vector<std::string>& damage);
 
+  // Returns what is stored under the store key, without checking it. If there is nothing, it
+  // returns kAbsent, or kDamaged if the record may stand under a damaged store key (losses.h). The
+  // partition then rebuilds.
+  std::expected<storage::Engine::Found, StoredRecord::State> Find(std::string_view store_key);
   // Loads what is stored under record.store_key.
   void Load(StoredRecord& record) { LoadAs(record, nullptr); }
   // As Load, but leaves the items of a collection in `record.packed` if they need no decoding.

@@ -144,15 +144,14 @@ size_t Replica::RecordBytes(const KeyRef& ref) {
   return record ? record->size() : 0;
 }
 
-std::optional<size_t> Replica::SoundBytes(const KeyRef& ref) {
+bool Replica::IsDamaged(const KeyRef& ref) {
   StoredRecord& record = loaded_.record;
   EncodeStoreKey(ref, record.store_key);
-  const auto found = engine().Find(Keyspace::kData, record.store_key);
-  if (!found) return 0;
-  const size_t bytes = found->value.size();
-  if (found->is_sound) return bytes;
+  const auto found = records_->Find(record.store_key);
+  if (!found) return found.error() == StoredRecord::State::kDamaged;
+  if (found->is_sound) return false;
   records_->LoadPacked(record);
-  return record.state == StoredRecord::State::kDamaged ? std::nullopt : std::optional(bytes);
+  return record.state == StoredRecord::State::kDamaged;
 }
 
 bool Replica::MayExpire(const KeyRef& ref) {

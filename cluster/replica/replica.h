@@ -132,8 +132,8 @@ class Replica {
   bool EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out);
   // Returns the size of the key's record in bytes, without any pages, or 0 if there is no record.
   size_t RecordBytes(const KeyRef& ref);
-  // As RecordBytes, but returns nullopt if the record is damaged.
-  std::optional<size_t> SoundBytes(const KeyRef& ref);
+  // Whether the key's record is damaged, or may stand under a damaged store key.
+  bool IsDamaged(const KeyRef& ref);
   // Returns false if a quick look shows that no value of the key has an expiry.
   bool MayExpire(const KeyRef& ref);
 

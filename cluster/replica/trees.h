@@ -37,10 +37,6 @@ class Trees {
     const auto& kept = kept_[partition];
     return kept != nullptr && kept->complete && !kept->IsOutgrown() ? &kept->tree : nullptr;
   }
-  // Whether all records of the partition have been read for a tree, which may be outgrown.
-  bool IsBuilt(Partition partition) const {
-    return kept_[partition] != nullptr && kept_[partition]->complete;
-  }
   // These two load a tree into the processor's cache before a record changes. PrefetchLeaf reads
   // the memory that Prefetch loads, so call Prefetch some time earlier.
   void Prefetch(Partition partition) const { __builtin_prefetch(kept_[partition].get()); }

@@ -127,10 +127,6 @@ struct CoordinatedCall : CallProgress {
 
   // Whether the command names one key, and has used no other.
   bool has_one_key() const { return request.keys.size() == 1 && request.more_keys.empty(); }
-  // Whether the call writes without looking, and is neither a decision nor a second attempt.
-  bool is_plain_blind_write() const {
-    return access == Access::kBlindWrite && !decision && options.lost_at == cluster::kNoNode;
-  }
   // Returns what the client has seen of the key, or nullptr if it has seen nothing.
   const cluster::Seen* SeenOf(size_t key) const;
 
@@ -140,6 +136,16 @@ struct CoordinatedCall : CallProgress {
   mutable std::vector<cluster::Partition>
       partitions;  // of the first keys, as PartitionOf needs them
 };
+
+// See second_attempt.h.
+inline bool IsSecondAttempt(const CoordinatedCall& call) {
+  return call.options.lost_at != cluster::kNoNode;
+}
+
+// Whether the call is a blind write, and neither a decision nor a second attempt.
+inline bool IsPlainBlindWrite(const CoordinatedCall& call) {
+  return call.access == Access::kBlindWrite && !call.decision && !IsSecondAttempt(call);
+}
 
 // A call leaves this table once it has run, and its object is reused. So while no call has to wait,
 // one object serves all commands.

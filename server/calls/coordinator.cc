@@ -32,7 +32,7 @@ constexpr Failure kOvertakes = {
 
 // A plain blind write must not fail with its read. It then replaces only what this replica has.
 CallStage SpareBlindWrite(CoordinatedCall& call, CallStage after_read) {
-  if (after_read != CallStage::kHasReply || !call.is_plain_blind_write()) return after_read;
+  if (after_read != CallStage::kHasReply || !IsPlainBlindWrite(call)) return after_read;
   call.result.reply = {};
   return CallStage::kRun;
 }

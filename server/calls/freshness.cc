@@ -7,6 +7,16 @@
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
+namespace {
+
+// Whether `store` has all that it ever had of the call's key with this index.
+bool HasLostNothing(cluster::Replica& store, const CoordinatedCall& call, size_t key) {
+  const cluster::Partition partition = call.PartitionOf(key);
+  return !store.Owns(partition) ||
+         (!store.IsDamaged(call.request.keys[key]) && store.IsComplete(partition));
+}
+
+}  // namespace
 
 bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
                                const CallOptions& options, cluster::Time now) {
@@ -48,21 +58,15 @@ void Freshness::NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
 
 bool Freshness::CountsLocally(const CoordinatedCall& call) {
   if (!std::holds_alternative<IncrByOp>(call.request.operation)) return false;
-  const cluster::Partition partition = call.PartitionOf(0);
-  return store_.IsComplete(partition) && HasReceived(call.SeenOf(0), partition);
+  return HasLostNothing(store_, call, 0) && HasReceived(call.SeenOf(0), call.PartitionOf(0));
 }
 
 bool Freshness::MayWriteBlindly(const CoordinatedCall& call) {
   if (call.access != Access::kBlindWrite) return false;
-  const auto has_lost_nothing = [&](size_t key) {
-    const cluster::Partition partition = call.PartitionOf(key);
-    return !store_.Owns(partition) ||
-           (store_.SoundBytes(call.request.keys[key]) && store_.IsComplete(partition));
-  };
   // With W=1, the client has asked to wait for no other node.
   return store_.is_alone() || call.options.levels.w == 1 ||
          std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
-                             has_lost_nothing);
+                             [&](size_t key) { return HasLostNothing(store_, call, key); });
 }
 
 // Whether a read of the partition would bring the call nothing new. With R=1 or without peers, a
@@ -85,30 +89,21 @@ bool Freshness::MaySkipRead(const CoordinatedCall& call) {
     if (keys > 1 && !(node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
                       node_.writes().Streams(partition, call.options.levels)))
       return false;
-    if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition)) return false;
-    return KnowsMissingKeys(partition) ||
-           (store_.IsComplete(partition) && store_.RecordBytes(call.request.keys[key]) > 0);
+    return IsCurrent(call, partition) && HasReceived(call.SeenOf(key), partition) &&
+           store_.IsComplete(partition);
   };
   return std::ranges::all_of(std::views::iota(size_t{0}, keys), needs_no_read);
 }
 
 bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key) {
   const cluster::Partition partition = call.PartitionOf(key);
-  if (!IsCurrent(call, partition) || !HasReceived(call.SeenOf(key), partition)) return false;
-  // A blocking pop writes nothing to a key that seems to be missing. So it does no harm if the
-  // record is only damaged, and the pop can do without KnowsMissingKeys.
-  const bool only_pops = call.command->HasFlag(kBlocking) && call.command->keys.flags_of_rest == 0;
-  const auto bytes = store_.SoundBytes(call.request.keys[key]);
-  return bytes && (*bytes > 0 || only_pops || KnowsMissingKeys(partition));
+  return IsCurrent(call, partition) && HasReceived(call.SeenOf(key), partition) &&
+         !store_.IsDamaged(call.request.keys[key]);
 }
 
 bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!IsCurrent(call, partition) || store_.page_work().IsHeld(ref)) return false;
-  // A key that only seems to be missing has to be read from the other owners. This holds only in
-  // the block's first run. Otherwise a script that makes new keys in each run might never end.
-  const auto bytes = store_.SoundBytes(ref);
-  return bytes && (*bytes > 0 || call.rounds > 0 || KnowsMissingKeys(partition));
+  return IsCurrent(call, partition) && !store_.page_work().IsHeld(ref) && !store_.IsDamaged(ref);
 }
 
 bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partition) {
@@ -119,19 +114,6 @@ bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partit
              seen->context.intervals(), [&](const cluster::Context::Interval& each) {
                return store_.vnodes().HasReceived(partition, {each.actor, each.last});
              });
-}
-
-// Whether a key of the partition that has no record here is really missing. A record whose store
-// key is damaged only seems to be missing, until the build of the partition's Merkle tree reads it
-// and makes the partition rebuild. If there is no tree yet, each call builds a part of it, so the
-// commands on new keys soon need no read of the other owners.
-bool Freshness::KnowsMissingKeys(cluster::Partition partition) {
-  const cluster::Trees& trees = store_.records().trees();
-  if (!trees.IsBuilt(partition) && !store_.is_alone()) {
-    size_t records = 128;  // these take about as much CPU time as the read
-    store_.reader().BuildTree(partition, records);
-  }
-  return trees.IsBuilt(partition) && store_.IsComplete(partition);
 }
 
 }  // namespace cartwheel::server

@@ -48,7 +48,6 @@ class Freshness {
 
  private:
   bool IsCurrent(const CoordinatedCall& call, cluster::Partition partition);
-  bool KnowsMissingKeys(cluster::Partition partition);
 
   cluster::Node& node_;
   cluster::Replica& store_;

@@ -128,7 +128,7 @@ std::optional<CallStage> ReadPhase::AnswerAlone(CoordinatedCall& call, cluster::
 bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
   const auto may_read = [&](const cluster::KeyRef& ref) {
     return parts_.freshness.MayReadLocally(ref, call.command->needs, call.options, now) &&
-           store_.SoundBytes(ref);
+           !store_.IsDamaged(ref);
   };
   if (!IsBlock(*call.command) || !call.command->HasFlag(kReadOnly) ||
       call.options.session == nullptr || parts_.queue.keeps_any_order() ||
@@ -225,8 +225,9 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
     NoteAsking(call);
     levels.r = 1;
   }
-  // A blind write asks only for what this replica has lost. Any complete owner has that.
-  if (call.is_plain_blind_write()) levels.r = 1;
+  // A blind write asks only for the lost writes that its client's session has left out. All owners
+  // had these, so any complete one will do.
+  if (IsPlainBlindWrite(call)) levels.r = 1;
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys
   // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());

@@ -25,10 +25,6 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
                           cluster::NodeId coordinator, const cluster::Node& node,
                           const cluster::Replica& store);
 
-inline bool IsSecondAttempt(const CoordinatedCall& call) {
-  return call.options.lost_at != cluster::kNoNode;
-}
-
 // Call when this replica has merged all that the call has read. Returns kRun if the second attempt
 // can go on. If it is unclear what became of the first attempt, fails the call with UNCERTAIN.
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store);

@@ -30,15 +30,33 @@ std::optional<std::string_view> FaultyEngine::Get(Keyspace keyspace, std::string
   return inner_->Get(keyspace, key);
 }
 
+void FaultyEngine::DamageKey(std::string_view key, std::string_view wrong_key) {
+  const std::string value(Get(Keyspace::kData, key).value());
+  Delete(Keyspace::kData, key);
+  Put(Keyspace::kData, wrong_key, value);
+  damaged_key_ = key;
+  wrong_key_ = wrong_key;
+}
+
+std::optional<Engine::Found> FaultyEngine::Find(Keyspace keyspace, std::string_view key,
+                                                Neighbours* neighbours) {
+  if (neighbours != nullptr && key == damaged_key_) {
+    if (const auto value = Get(keyspace, wrong_key_)) neighbours->front() = {wrong_key_, *value};
+  }
+  return Engine::Find(keyspace, key, neighbours);
+}
+
 std::unique_ptr<Cursor> FaultyEngine::NewCursor(Keyspace keyspace) {
   return std::make_unique<MergingCursor>(batch_, keyspace, inner_->NewCursor(keyspace));
 }
 
 void FaultyEngine::Put(Keyspace keyspace, std::string_view key, std::string_view value) {
+  if (key == damaged_key_) damaged_key_.clear();
   batch_.Put(keyspace, key, value);
 }
 
 void FaultyEngine::Delete(Keyspace keyspace, std::string_view key) {
+  if (key == damaged_key_) damaged_key_.clear();
   batch_.Delete(keyspace, key);
 }
 

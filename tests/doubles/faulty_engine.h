@@ -22,8 +22,13 @@ class FaultyEngine : public Engine {
   void FailCommits(Error::Kind kind, uint32_t count = 1);
   // The next `count` Gets find nothing and make the turn's Commit fail.
   void FailGets(Error::Kind kind, uint32_t count = 1);
+  // The record of Keyspace::kData gets a wrong key, as if on a disk: until `key` is written or
+  // deleted, a search for it ends beside that record.
+  void DamageKey(std::string_view key, std::string_view wrong_key);
 
   std::optional<std::string_view> Get(Keyspace keyspace, std::string_view key) override;
+  std::optional<Found> Find(Keyspace keyspace, std::string_view key,
+                            Neighbours* neighbours) override;
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Delete(Keyspace keyspace, std::string_view key) override;
@@ -48,6 +53,8 @@ class FaultyEngine : public Engine {
   uint32_t gets_to_fail_ = 0;
   std::optional<Error> failed_read_;
   std::optional<Error> final_;
+  std::string damaged_key_;
+  std::string wrong_key_;
 };
 
 }  // namespace cartwheel::storage

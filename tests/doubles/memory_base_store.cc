@@ -1,5 +1,6 @@
 #include "tests/doubles/memory_base_store.h"
 
+#include <iterator>
 #include <utility>
 
 namespace cartwheel::storage {
@@ -62,6 +63,15 @@ class StateReader : public BaseReader {
     const auto found = keys.find(key);
     if (faults_.Take() || found == keys.end()) return std::nullopt;
     return found->second;
+  }
+  std::optional<std::string_view> Search(Keyspace keyspace, std::string_view key,
+                                         Neighbours& neighbours) override {
+    if (const auto value = Get(keyspace, key)) return value;
+    const Keys& keys = KeysOf(keyspace);
+    const auto next = keys.lower_bound(key);
+    if (next != keys.begin()) neighbours[0] = {std::prev(next)->first, std::prev(next)->second};
+    if (next != keys.end()) neighbours[1] = {next->first, next->second};
+    return std::nullopt;
   }
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override {
     const Keys& keys = KeysOf(keyspace);

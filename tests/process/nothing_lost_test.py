@@ -1,4 +1,6 @@
 """Real servers whose disks are damaged, or that are killed in the middle of a command."""
+import os
+import re
 import threading
 import time
 import unittest
@@ -65,6 +67,27 @@ class Damage(unittest.TestCase):
             node.start()
         await_complete(self.nodes)
         self.assert_everywhere([b"the last write", b"after the start"], "MGET", "{k}b", "{k}c")
+
+    def test_a_key_whose_name_is_damaged_in_the_data_file_does_not_look_missing(self):
+        keys = [f"the key of node {i}".encode() for i in range(3)]  # one of the nodes is the coordinator
+        for key in keys:
+            self.nodes[0]("DYN.QUORUM", "W", 3, "SET", key, "a")
+        for node in self.nodes:  # so that the records are in the data file alone
+            node("SAVE")
+            node.kill()
+            node.start()
+            await_complete(self.nodes)
+        until(lambda: b"hold the same" in self.nodes[0]("CLUSTER VERIFY"))  # later comparisons read no record
+        self.nodes[0]("RPUSH", "another key", "for the term")
+        for node, key in zip(self.nodes, keys):
+            with open(node.directory / "data.mdb", "r+b") as file:
+                for found in re.finditer(key, file.read()):
+                    os.pwrite(file.fileno(), b"X", found.start())
+            self.assertEqual(node("APPEND", key, "b"), 2)
+            until(lambda: node.info("damaged_records_found") > 0)
+            await_complete(self.nodes)
+        self.assert_everywhere([b"ab"] * 3, "MGET", *keys)
+        until(lambda: [node("DBSIZE") for node in self.nodes] == [4] * 3)
 
 
 class Rename(unittest.TestCase):

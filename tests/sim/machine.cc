@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/record/store_key.h"
 #include "storage/log_format.h"
 #include "storage/memory_engine.h"
 
@@ -86,14 +87,22 @@ void Machine::FlipBit(Damage where) {
   auto state = std::make_shared<MemoryBaseStore::State>(*base_contents_->Get());
   auto& records = state->keyspaces[static_cast<size_t>(storage::Keyspace::kData)];
   if (records.empty()) return;
-  auto record = records.extract(
-      std::next(records.begin(), static_cast<ptrdiff_t>(random_.Below(records.size()))));
-  // In a data file a record keeps its place. Here it would move away with a bit of its slot.
-  constexpr size_t kSlotAndDatabase = 3;
-  std::string& bytes = where == Damage::kRecord ? record.mapped() : record.key();
-  const size_t first = where == Damage::kRecord ? 0 : kSlotAndDatabase;
-  char& byte = bytes[first + random_.Below(bytes.size() - first)];
-  byte = static_cast<char>(byte ^ (1 << random_.Below(8)));
+  const auto chosen =
+      std::next(records.begin(), static_cast<ptrdiff_t>(random_.Below(records.size())));
+  const auto next = std::next(chosen);
+  auto record = records.extract(chosen);
+  const auto flipped = [this](std::string bytes, size_t first) {
+    char& byte = bytes[first + random_.Below(bytes.size() - first)];
+    byte = static_cast<char>(byte ^ (1 << random_.Below(8)));
+    return bytes;
+  };
+  if (where == Damage::kRecord) record.mapped() = flipped(record.mapped(), 0);
+  // In a data file a record keeps its place. A map allows that only if the keys stay in order.
+  for (bool is_done = where == Damage::kRecord; !is_done;) {
+    const std::string key = flipped(record.key(), cluster::kSlotAndDatabaseBytes);
+    is_done = records.lower_bound(key) == next && !records.contains(key);
+    if (is_done) record.key() = key;
+  }
   records.insert(std::move(record));
   base_contents_->Set(std::move(state));
 }

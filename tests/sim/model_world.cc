@@ -408,16 +408,14 @@ class World {
     cluster_.Kill(victim);
     cluster_.node(victim).machine().FlipBit(where);
     cluster_.Start(victim);
-    // The node learns of a damaged record when it meets it. One that stands under a wrong key looks
-    // missing until then, so only what lasts is judged.
+    // The node learns of a damaged record when a command meets it, which may then fail.
     if (where == Machine::Damage::kLog) {
       Wait(static_cast<int64_t>(random_.Below(5 * kSecond)));
       for (int i = 0; i < 8; ++i) Compare(AnyNode(), Choose(kOnOneKey));
     } else {
       AwaitHealth();
       is_healthy_ = false;
-      for (int i = 0; i < 8; ++i)
-        Compare(AnyNode(), Choose({"RPUSH L V", "APPEND S V", "SADD E M", "ZADD Z 4 M"}), false);
+      for (int i = 0; i < 16; ++i) Compare(AnyNode(), Choose(kOnOneKey), /*may_name_damage=*/true);
       Caller(cluster_, victim).Call({"CLUSTER", "REPAIR"});
       Wait(5 * kSecond);
     }
@@ -472,7 +470,7 @@ class World {
       Wait(static_cast<int64_t>(random_.Below(100'000)));
       cluster_.Resume(nodes[1]);
       Caller in_model(model_, 0);
-      Judge(Note(caller, command, caller.AwaitReply()), in_model, command, true);
+      Judge(Note(caller, command, caller.AwaitReply()), in_model, command, false);
       Wait(kSecond);
     }
     cluster_.Start(away);
@@ -619,13 +617,13 @@ class World {
     return reply;
   }
 
-  void Compare(Host node, const Words& command, bool judges_reply = true) {
+  void Compare(Host node, const Words& command, bool may_name_damage = false) {
     Caller caller(cluster_, node);
     Caller in_model(model_, 0);
-    Judge(Call(caller, command), in_model, command, judges_reply);
+    Judge(Call(caller, command), in_model, command, may_name_damage);
   }
   bool Compare(Caller& caller, Caller& in_model, const Words& command) {
-    return Judge(Call(caller, command), in_model, command, true);
+    return Judge(Call(caller, command), in_model, command, false);
   }
 
   // A connection that one end has closed during a cut can end a link after it. An atomic block that
@@ -635,7 +633,7 @@ class World {
     Caller in_model(model_, 0);
     const Reply reply = Call(caller, block);
     if (is_healthy_ || !IsError(reply, "UNCERTAIN"))
-      return void(Judge(reply, in_model, block, true));
+      return void(Judge(reply, in_model, block, false));
     AwaitHealth();
     for (size_t i = 0; i < kKinds.size() * kKeysOfKind; ++i) {
       const Words read = ReadOf(KeyOf(kKinds[i / kKeysOfKind], i % kKeysOfKind));
@@ -648,15 +646,14 @@ class World {
 
   // Returns whether the command has run, and so runs in the model too. No fault begins while a
   // write is under way, so none is uncertain.
-  bool Judge(Reply reply, Caller& in_model, const Words& command, bool judges_reply) {
-    const bool names_damage = IsError(reply, "ERR the stored record") && !judges_reply;
+  bool Judge(Reply reply, Caller& in_model, const Words& command, bool may_name_damage) {
+    const bool names_damage = IsError(reply, "ERR the stored record") && may_name_damage;
     if ((!is_healthy_ && PromisesNothing(reply)) || names_damage) return false;
     const Reply expected = InOrder(command, in_model.Call(command));
     reply = InOrder(command, std::move(reply));
     Words text = command;
     text.push_back("is in the model " + resp::ToString(expected));
-    Require(reply == expected || (!judges_reply && reply.type != Reply::Type::kError),
-            "a reply is the model's", text);
+    Require(reply == expected, "a reply is the model's", text);
     return true;
   }
 

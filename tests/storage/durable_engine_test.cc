@@ -68,15 +68,15 @@ TEST(DurableEngine, OnlyBytesThatNeverLeftTheMemoryAreSound) {
     ASSERT_TRUE(engine->Commit() && Flush(*engine));
     engine->Put(kData, "logged", "value");
     ASSERT_TRUE(engine->Commit());
-    EXPECT_TRUE(engine->Find(kData, "flushed")->is_sound);
-    EXPECT_TRUE(engine->Find(kData, "logged")->is_sound);
+    EXPECT_TRUE(engine->Find(kData, "flushed", nullptr)->is_sound);
+    EXPECT_TRUE(engine->Find(kData, "logged", nullptr)->is_sound);
   }
   const auto engine = OpenOrDie(directory / "store");
   for (const std::string_view key : {"flushed", "logged"}) {
-    EXPECT_FALSE(engine->Find(kData, key)->is_sound) << key;
-    EXPECT_FALSE(engine->Find(kData, key)->is_sound) << key << ", now in memory";
+    EXPECT_FALSE(engine->Find(kData, key, nullptr)->is_sound) << key;
+    EXPECT_FALSE(engine->Find(kData, key, nullptr)->is_sound) << key << ", now in memory";
     engine->NoteSound(kData, key);
-    EXPECT_TRUE(engine->Find(kData, key)->is_sound) << key;
+    EXPECT_TRUE(engine->Find(kData, key, nullptr)->is_sound) << key;
   }
 }
 

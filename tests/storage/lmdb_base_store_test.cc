@@ -2,8 +2,10 @@
 // their transactions.
 #include "storage/lmdb_base_store.h"
 
+#include <algorithm>
 #include <atomic>
 #include <fstream>
+#include <iterator>
 #include <string>
 #include <thread>
 
@@ -48,6 +50,75 @@ TEST(LmdbBaseStore, PlansInTransactionsOfAnySizeDoWhatTheySay) {
     }
     ExpectSound(directory / "store");
   }
+}
+
+TEST(LmdbBaseStore, ASearchFindsWhatAGetFindsOrElseItsNeighbours) {
+  const TempDirectory directory;
+  const auto base = OpenBaseOrDie(directory / "store");
+  std::optional<Error> failure;
+  const auto reader = base->NewReader(failure);
+  const auto search = [&](const std::string& key) {
+    Neighbours neighbours;
+    const auto found = reader->Search(kData, key, neighbours);
+    EXPECT_EQ(found, reader->Get(kData, key));
+    return std::string(neighbours[0].value) + "<" + std::string(found.value_or("")) + ">" +
+           std::string(neighbours[1].value);
+  };
+  EXPECT_EQ(search("a"), "<>");
+  reader->EndTurn();
+  PlanBuilder plan;
+  plan.Put(kData, "b", "1");
+  plan.Put(kData, std::string(1000, 'd'), "2");
+  plan.Put(kData, "f", "3");
+  ASSERT_TRUE(base->Flush(plan.Build(1), {.transaction_keys = 1000}));
+  EXPECT_EQ(search("a"), "<>1");
+  EXPECT_EQ(search("b"), "<1>");
+  EXPECT_EQ(search("c"), "1<>2");
+  EXPECT_EQ(search(std::string(1000, 'd')), "<2>");
+  EXPECT_EQ(search(std::string(1000, 'e')), "2<>3");
+  EXPECT_EQ(search("g"), "3<>");
+  EXPECT_FALSE(failure);
+}
+
+// Each byte of one key is damaged in turn, so that the key is too small, too large or still in
+// order.
+TEST(LmdbBaseStore, ASearchThatADamagedKeyMisleadsEndsBesideThatKey) {
+  constexpr uint64_t kKeys = 1000;
+  const TempDirectory directory;
+  const auto base = OpenBaseOrDie(directory / "store");
+  PlanBuilder plan;
+  for (uint64_t i = 0; i < kKeys; ++i) plan.Put(kData, NumberedKey(i * 10), "value");
+  ASSERT_TRUE(base->Flush(plan.Build(1), {.transaction_keys = kKeys}));
+  std::fstream file(directory / "store/data.mdb", std::ios::in | std::ios::out | std::ios::binary);
+  const std::string bytes(std::istreambuf_iterator<char>(file), {});
+  const auto write = [&](size_t at, const std::string& key) {
+    ASSERT_TRUE(file.seekp(static_cast<std::streamoff>(at)) << key << std::flush);
+  };
+  std::optional<Error> failure;
+  const auto reader = base->NewReader(failure);
+  size_t most_missed = 0;
+  for (uint64_t victim = 0; victim < kKeys; victim += 7) {
+    const std::string right = NumberedKey(victim * 10);
+    const size_t at = bytes.find(right + "value");
+    ASSERT_NE(at, std::string::npos);
+    for (const auto& [index, byte] : {std::pair{0, '!'}, {0, '~'}, {7, '~'}, {8, '1'}}) {
+      std::string wrong = right;
+      wrong[index] = byte;
+      write(at, wrong);
+      size_t missed = 0;
+      for (uint64_t i = 0; i < kKeys; ++i) {
+        Neighbours neighbours;
+        if (reader->Search(kData, NumberedKey(i * 10), neighbours)) continue;
+        ++missed;
+        ASSERT_TRUE(neighbours[0].key == wrong || neighbours[1].key == wrong) << wrong << " " << i;
+      }
+      ASSERT_GE(missed, 1U);
+      most_missed = std::max(most_missed, missed);
+    }
+    write(at, right);
+  }
+  EXPECT_GT(most_missed, 1U);
+  EXPECT_FALSE(failure);
 }
 
 // As much as it may take is the limit that a cache is told.

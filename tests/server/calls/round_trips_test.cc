@@ -88,9 +88,8 @@ TEST_P(RoundTrips, TheRequestsBehindAPausedScriptWaitForIt) {
   EXPECT_THAT(Replies(), ElementsAre("(integer) 7", "PONG"));
 }
 
-TEST_P(RoundTrips, NewKeysNeedNoReadBeforeTheOwnersHaveCompared) {
+TEST_P(RoundTrips, NewKeysNeedNoRead) {
   Run(0, "SET {t}plain 1");  // which makes the followers name their actors
-  ReplicaOf(0).records().trees().DropAll();
   const uint64_t reads = StatisticsOf(0).reads;
   EXPECT_THAT(AfterOneRoundTrip("HSET {t}h f v\r\nEXPIRE {t}h 100\r\n"
                                 "EVAL \"return redis.call('incr', '{t}new')\" 1 {t}h\r\n"),

@@ -18,7 +18,6 @@ constexpr int64_t kMs = 1000;
 class Streamed : public testing::Test {
  protected:
   Streamed() {
-    cluster_.Run(0, "CLUSTER VERIFY");  // a key counts as missing once the Merkle tree is built
     for (int round = 0; round < 2; ++round) {
       for (int i = 0; i < 20; ++i) {
         cluster_.Run(1, "RPUSH {k}warm x");

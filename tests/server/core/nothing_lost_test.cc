@@ -2,6 +2,7 @@
 // commands and faults alone, so they hold however the nodes are built.
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -23,6 +24,9 @@ using testing::StartsWith;
 constexpr int64_t kSecond = 1'000'000;
 // Until the owners have forgotten a deletion.
 constexpr int64_t kForgotten = 15 * kSecond;
+
+// What gets another last byte. After a move, a search for the right key does not meet the record.
+enum class Harm : uint8_t { kRecord, kStoreKey, kStoreKeyAndMove };
 
 // Nodes are numbered by their place for the key k: 0 to 2 own it.
 class Nodes : public testing::Test {
@@ -60,16 +64,20 @@ class Nodes : public testing::Test {
     for (const std::string& line : lines) Run(node, line);
     return Run(node, "EXEC");
   }
-  // The last record of the node, or only its store key, gets another last byte.
-  void Damage(size_t node, bool of_store_key) {
-    Damage(node, StoreKeysOf(At(node), Keyspace::kData).back(), of_store_key);
+  void Damage(size_t node, Harm harm) {
+    Damage(node, StoreKeysOf(At(node), Keyspace::kData).back(), harm);
   }
-  void Damage(size_t node, std::string store_key, bool of_store_key) {
-    storage::Engine& engine = At(node).engine();
+  void Damage(size_t node, std::string store_key, Harm harm) {
+    StagedEngine& engine = At(node).engine();
+    const std::string right_key = store_key;
     std::string record(*engine.Get(Keyspace::kData, store_key));
-    engine.Delete(Keyspace::kData, store_key);
-    (of_store_key ? store_key : record).back() ^= 1;
-    engine.Put(Keyspace::kData, store_key, record);
+    (harm == Harm::kRecord ? record : store_key).back() ^= 1;
+    if (harm == Harm::kStoreKey) {
+      engine.DamageKey(right_key, store_key);
+    } else {
+      engine.Delete(Keyspace::kData, right_key);
+      engine.Put(Keyspace::kData, store_key, record);
+    }
     cluster_.Settle();
   }
 
@@ -92,7 +100,7 @@ class DamagedDisk : public Nodes {
 
 TEST_F(DamagedDisk, ARecordIsFetchedAgainOnceItsDamageIsMet) {
   Run(0, "RPUSH k a b c");
-  Damage(0, false);
+  Damage(0, Harm::kRecord);
   EXPECT_EQ(Run(0, "RPUSH k d"), "(integer) 4");
   ExpectEverywhere("LLEN k", "(integer) 4");
 }
@@ -100,7 +108,7 @@ TEST_F(DamagedDisk, ARecordIsFetchedAgainOnceItsDamageIsMet) {
 TEST_F(DamagedDisk, ATombstoneGoesOnceItsDamageIsMet) {
   Run(0, "SET k v");
   Run(0, "DEL k");
-  Damage(0, false);
+  Damage(0, Harm::kRecord);
   EXPECT_EQ(Run(0, "GET k"), "(nil)");
   cluster_.Advance(10 * kSecond);
   EXPECT_THAT(StoreKeysOf(At(0), Keyspace::kData), testing::IsEmpty());
@@ -108,7 +116,7 @@ TEST_F(DamagedDisk, ATombstoneGoesOnceItsDamageIsMet) {
 
 TEST_F(DamagedDisk, APageIsFetchedAgainOnceItsDamageIsMet) {
   Run(0, "RPUSH k" + NumberedItems(0, 300));
-  Damage(0, false);
+  Damage(0, Harm::kRecord);
   Run(0, "LINDEX k -1");
   ExpectEverywhere("LINDEX k -1", "\"m299\"");
 }
@@ -129,65 +137,97 @@ TEST_F(DamagedDisk, APageUnderAWrongHashDoesNotTakeTheRightOneWithIt) {
   EXPECT_FALSE(engine.Get(Keyspace::kData, store_key));
 }
 
-class UpdateOnDamagedDisk : public DamagedDisk, public testing::WithParamInterface<const char*> {};
-
-TEST_P(UpdateOnDamagedDisk, DoesNotTakeARecordUnderAWrongKeyForNone) {
-  Run(0, "SET k a");
-  Run(0, "EVAL \"return redis.call('get', 'k')\" 0");  // for the term and the lease
-  cluster_.Advance(kSecond / 10);
-  Damage(0, true);
-  // A decision is refused while the coordinator mends its replica.
-  if (Run(0, GetParam()).starts_with("(error) NOREPLICAS")) {
-    cluster_.Advance(5 * kSecond);
-    Run(0, GetParam());
-  }
-  ExpectEverywhere("GET k", "\"ab\"");
-}
-
-INSTANTIATE_TEST_SUITE_P(Commands, UpdateOnDamagedDisk,
-                         testing::Values("APPEND k b",
-                                         "EVAL \"redis.call('append', 'k', 'b')\" 0"));
-
-class SetOnDamagedDisk : public DamagedDisk {
+// The coordinator has read all its records, and has the term and the lease, before the damage.
+class DamagedCoordinator : public DamagedDisk, public testing::WithParamInterface<Harm> {
  protected:
-  void DamageCoordinator() {
+  void DamageAfter(const std::string& line) {
+    Run(1, line);
+    Run(0, "CLUSTER VERIFY");
+    Run(0, "EVAL \"return redis.call('get', 'k')\" 0");
     cluster_.Advance(kSecond / 10);
-    Damage(0, false);
+    Damage(0, GetParam());
+  }
+  // A decision is refused while the coordinator mends its replica.
+  std::string Decide(const std::string& line) {
+    const std::string reply = Run(0, line);
+    if (!reply.starts_with("(error) NOREPLICAS")) return reply;
+    cluster_.Advance(5 * kSecond);
+    return Run(0, line);
   }
 };
 
-TEST_F(SetOnDamagedDisk, ReplacesTheValueThatItsCoordinatorHasLost) {
-  Run(1, "SET k old");
-  DamageCoordinator();
+TEST_P(DamagedCoordinator, ShowsTheValueToARead) {
+  DamageAfter("SET k a");
+  EXPECT_EQ(Run(0, "GET k"), "\"a\"");
+  ExpectEverywhere("DBSIZE", "(integer) 1");
+  EXPECT_THAT(StoreKeysOf(At(0), Keyspace::kData), testing::SizeIs(1));
+}
+
+TEST_P(DamagedCoordinator, ShowsTheValueToAnUpdate) {
+  DamageAfter("SET k a");
+  EXPECT_EQ(Run(0, "APPEND k b"), "(integer) 2");
+  ExpectEverywhere("GET k", "\"ab\"");
+}
+
+TEST_P(DamagedCoordinator, ShowsTheCountToAnIncrement) {
+  DamageAfter("INCRBY k 5");
+  EXPECT_EQ(Run(0, "INCR k"), "(integer) 6");
+  ExpectEverywhere("GET k", "\"6\"");
+}
+
+TEST_P(DamagedCoordinator, ShowsAnUndeclaredKeyToAScript) {
+  DamageAfter("SET k a");
+  EXPECT_EQ(Decide("EVAL \"return redis.call('append', 'k', 'b')\" 0"), "(integer) 2");
+  ExpectEverywhere("GET k", "\"ab\"");
+}
+
+TEST_P(DamagedCoordinator, GivesNobodyALockThatIsHeld) {
+  DamageAfter("SET k anna NX");
+  EXPECT_EQ(Decide("SET k ben NX"), "(nil)");
+  ExpectEverywhere("GET k", "\"anna\"");
+}
+
+TEST_P(DamagedCoordinator, ReplacesTheValueThatItHasLost) {
+  DamageAfter("SET k old");
   EXPECT_EQ(Run(1, "SET k new PX 500"), "OK");
   ExpectEverywhere("GET k", "(nil)");
 }
 
-TEST_F(SetOnDamagedDisk, ReplacesACountWithOneOwnerAway) {
-  Run(1, "INCRBY k 5");
-  DamageCoordinator();
+TEST_P(DamagedCoordinator, ReplacesACountWithOneOwnerAway) {
+  DamageAfter("INCRBY k 5");
   CutOff(2);
   EXPECT_EQ(Run(0, "MSET k 1 {k}2 2"), "OK");
   cluster_.HealAll();
   ExpectEverywhere("GET k", "\"1\"");
 }
 
-TEST_F(SetOnDamagedDisk, KeepsItsPlaceInAPipeline) {
-  Run(1, "SET k old");
-  DamageCoordinator();
+TEST_P(DamagedCoordinator, KeepsTheOrderOfAPipeline) {
+  DamageAfter("SET k old");
   At(1).Receive("client", "SET k a\r\nAPPEND k b\r\nSET k c\r\nAPPEND k d\r\nGET k\r\n");
   cluster_.Advance(kSecond);
   EXPECT_EQ(At(1).Take("client"), "+OK\r\n:2\r\n+OK\r\n:2\r\n$2\r\ncd\r\n");
 }
+
+INSTANTIATE_TEST_SUITE_P(RecordOrStoreKey, DamagedCoordinator,
+                         testing::Values(Harm::kRecord, Harm::kStoreKey));
 
 class DamagedDiskOfFive : public Nodes {
  protected:
   DamagedDiskOfFive() : Nodes(5) {}
 };
 
+TEST_F(DamagedDiskOfFive, ASetFromANodeThatIsNoOwnerReplacesTheLostValue) {
+  Run(1, "SET k old");
+  cluster_.Advance(kSecond / 10);
+  Damage(0, Harm::kStoreKey);
+  EXPECT_EQ(Run(4, "SET k new PX 500"), "OK");
+  cluster_.Advance(10 * kSecond);
+  EXPECT_EQ(Run(1, "GET k"), "(nil)");
+}
+
 TEST_F(DamagedDiskOfFive, ASetGoesOnIfNoOtherOwnerAnswers) {
   Run(0, "SET k old");
-  Damage(0, false);
+  Damage(0, Harm::kRecord);
   CutOff(1);
   CutOff(2);
   EXPECT_EQ(Run(0, "SET k new"), "OK");
@@ -198,16 +238,22 @@ TEST_F(DamagedDiskOfFive, ASetGoesOnIfNoOtherOwnerAnswers) {
 
 TEST_F(DamagedDisk, ARecordUnderAWrongKeyIsNotTakenForADeletion) {
   Run(0, "RPUSH k a b c");
-  Damage(1, true);
+  Damage(1, Harm::kStoreKeyAndMove);
   Run(0, "RPUSH k d");
   Run(1, "DYN.QUORUM R 3 LLEN k");
   ExpectEverywhere("LLEN k", "(integer) 4");
 }
 
-class WrongKeyAtOwner : public DamagedDisk, public testing::WithParamInterface<size_t> {
+class WrongKeyAtOwner : public DamagedDisk,
+                        public testing::WithParamInterface<std::tuple<size_t, Harm>> {
  protected:
+  static size_t owner() { return std::get<0>(GetParam()); }
+  // The first record is the root, if there are pages.
+  void DamageFirstRecord() {
+    Damage(owner(), StoreKeysOf(At(owner()), Keyspace::kData).front(), std::get<1>(GetParam()));
+  }
   void ExpectMembersAfterRepair(int count) {
-    Run(GetParam(), "CLUSTER REPAIR");
+    Run(owner(), "CLUSTER REPAIR");
     cluster_.Advance(10 * kSecond);
     for (size_t node = 0; node < 3; ++node) Run(node, "CLUSTER REPAIR");
     ExpectEverywhere("SCARD k", "(integer) " + std::to_string(count));
@@ -216,14 +262,14 @@ class WrongKeyAtOwner : public DamagedDisk, public testing::WithParamInterface<s
 
 TEST_P(WrongKeyAtOwner, LosesNoItemOfARecordThatOutgrowsIntoPages) {
   Run(0, "SADD k a b c");
-  Damage(GetParam(), true);
+  DamageFirstRecord();
   Run(0, "SADD k" + NumberedItems(0, 30));
   ExpectMembersAfterRepair(33);
 }
 
 TEST_P(WrongKeyAtOwner, LosesNoItemInThePagesOfARoot) {
   Run(0, "SADD k" + NumberedItems(0, 300));
-  Damage(GetParam(), StoreKeysOf(At(GetParam()), Keyspace::kData).front(), true);
+  DamageFirstRecord();
   Run(0, "SADD k a b c");
   ExpectMembersAfterRepair(303);
 }
@@ -231,13 +277,16 @@ TEST_P(WrongKeyAtOwner, LosesNoItemInThePagesOfARoot) {
 TEST_P(WrongKeyAtOwner, LosesNoExpiryOfARoot) {
   Run(0, "SADD k" + NumberedItems(0, 300));
   Run(0, "EXPIREAT k 4000000000");
-  Damage(GetParam(), StoreKeysOf(At(GetParam()), Keyspace::kData).front(), true);
+  DamageFirstRecord();
   Run(0, "SADD k a b c");
   ExpectMembersAfterRepair(303);
   ExpectEverywhere("EXPIRETIME k", "(integer) 4000000000");
 }
 
-INSTANTIATE_TEST_SUITE_P(CoordinatorAndFollower, WrongKeyAtOwner, testing::Values(0, 1));
+INSTANTIATE_TEST_SUITE_P(CoordinatorAndFollower, WrongKeyAtOwner,
+                         testing::Combine(testing::Values(0, 1),
+                                          testing::Values(Harm::kStoreKey,
+                                                          Harm::kStoreKeyAndMove)));
 
 // ---- during an upgrade
 
@@ -446,7 +495,7 @@ TEST_F(StandIns, AnOldHintIsNotShown) {
 TEST_F(StandIns, AnOldHintIsNotShownByAnOwnerThatFindsDamageDuringTheRead) {
   LeaveOldHint();
   Run(0, "SET {k}other v", "writer");
-  Damage(0, false);
+  Damage(0, Harm::kRecord);
   cluster_.Stall(nodes_[1]);
   At(0).Receive("client", "GET k\r\n");
   cluster_.Advance(50'000);

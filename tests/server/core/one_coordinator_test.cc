@@ -102,7 +102,6 @@ TEST_F(OneCoordinator, RunsAScriptOnKeysOfAnySlotDeclaredOrNot) {
 }
 
 TEST_F(OneCoordinator, RunsAScriptOnceThoughItComputesItsKeys) {
-  Run(0, "CLUSTER VERIFY");  // the coordinator has checked all its records
   Run(1, kAddJob);
   cluster_.Advance(100'000);
   const uint64_t before = Count(0, "cmdstat_incr:calls=");
@@ -202,7 +201,6 @@ TEST_F(OneCoordinator, KeepsTheOrderOfAPipelineBehindATransactionWithAScript) {
 
 TEST_F(OneCoordinator, ThatIsDeposedUnawaresAnswersNoScriptFromItsLease) {
   const std::string look = "EVAL \"return redis.call('exists', 'lock')\" 0";
-  Run(0, "CLUSTER VERIFY");
   Run(0, look);
   cluster_.Advance(100'000);
   cluster_.Freeze(1);
