@@ -141,9 +141,10 @@ TEST_F(DamagedDisk, APageUnderAWrongHashDoesNotTakeTheRightOneWithIt) {
 class DamagedCoordinator : public DamagedDisk, public testing::WithParamInterface<Harm> {
  protected:
   void DamageAfter(const std::string& line) {
-    Run(1, line);
+    Run(1, line, "earlier");
     Run(0, "CLUSTER VERIFY");
-    Run(0, "EVAL \"return redis.call('get', 'k')\" 0");
+    Run(0, "EVAL \"return redis.call('get', 'k')\" 0", "earlier");
+    Run(0, "GET k", "earlier");
     cluster_.Advance(kSecond / 10);
     Damage(0, GetParam());
   }
