@@ -57,7 +57,8 @@ class Filling {
   uint64_t leaves_ = 0;
 };
 
-// nullopt: nodes that make no sense.
+// Returns nullopt if a node makes no sense, or if a damaged key is out of order. Such a record must
+// keep its place (Neighbour), and the search for those around it would fail.
 std::optional<Run> RunOf(size_t keyspace, std::span<const LmdbTreePage> leaves,
                          uint64_t page_bytes) {
   Run run;
@@ -68,11 +69,11 @@ std::optional<Run> RunOf(size_t keyspace, std::span<const LmdbTreePage> leaves,
   for (size_t i = 0; i < leaves.size(); ++i) {
     for (size_t j = 0; j < leaves[i].size(); ++j) {
       const auto node = leaves[i].Node(j);
-      if (!node) return std::nullopt;
+      if (!node || node->key <= last) return std::nullopt;
+      last = node->key;
       filling.Add(*node);
       if (i == 0) continue;
       if (i == 1 && j == 0) run.from.assign(node->key);
-      last = node->key;
       run.bytes += node->key.size() + node->value_bytes;
       if (node->is_on_pages) {
         run.on_pages += (kLmdbPageHeaderBytes + node->value_bytes + page_bytes - 1) / page_bytes;

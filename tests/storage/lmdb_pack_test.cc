@@ -3,7 +3,11 @@
 #include "storage/lmdb_pack.h"
 
 #include <fcntl.h>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -72,6 +76,24 @@ class LmdbPackTest : public ::testing::Test {
     store_.reset();
     EXPECT_EQ(ReadAll(*OpenBaseOrDie(directory_ / "store")), model_);
     Open(64 << 20);
+  }
+
+  // Changes the key's bytes in the data file, so that it sorts right behind the key `behind`.
+  void DamageKey(const std::string& key, const std::string& behind) const {
+    const std::string wrong = behind.substr(0, 10) + std::string(key.size() - 10, '\xff');
+    std::fstream file(data_file(), std::ios::in | std::ios::out | std::ios::binary);
+    const std::string bytes = (std::ostringstream() << file.rdbuf()).str();
+    for (size_t at = bytes.find(key); at != std::string::npos; at = bytes.find(key, at + 1))
+      file.seekp(static_cast<std::streamoff>(at)) << wrong;
+  }
+  std::vector<std::string> KeysInTheirPlaces() const {
+    const auto base = OpenBaseOrDie(directory_ / "store");
+    std::optional<Error> failure;
+    const auto reader = base->NewReader(failure);
+    const auto cursor = reader->NewCursor(kData);
+    std::vector<std::string> keys;
+    for (cursor->Seek({}); cursor->Valid(); cursor->Next()) keys.emplace_back(cursor->key());
+    return keys;
   }
 
   std::string data_file() const { return directory_ / "store/data.mdb"; }
@@ -174,6 +196,26 @@ TEST_F(LmdbPackTest, APackerThatFollowsAFlushChangesNothingElse) {
 }
 
 // Nor does a flush whose packing fails.
+// A search for the right key must still end beside the record (storage::Neighbour).
+TEST_F(LmdbPackTest, ARecordWhoseKeyIsDamagedKeepsItsPlace) {
+  Churn(20'000, 100, 8);
+  const uint64_t before = UsedPages();
+  store_.reset();
+  std::filesystem::copy(directory_ / "store", directory_ / "sound");
+  for (int round = 0; round < 6; ++round) {
+    std::filesystem::remove_all(directory_ / "store");
+    std::filesystem::copy(directory_ / "sound", directory_ / "store");
+    const auto record = std::next(model_[0].begin(), static_cast<long>(5000 + round));
+    DamageKey(record->first, std::next(record, round % 2 == 0 ? 1 : -2)->first);
+    const std::vector<std::string> keys = KeysInTheirPlaces();
+    Open(64 << 20);
+    Pack();
+    store_.reset();
+    EXPECT_LT(CheckBase(data_file())->used_pages, before * 9 / 10) << round;
+    ASSERT_TRUE(KeysInTheirPlaces() == keys) << round;
+  }
+}
+
 TEST_F(LmdbPackTest, WithoutRoomNothingIsLost) {
   transaction_keys_ = 20;  // leave few pages free
   Churn(5000, 100, 20);
