@@ -12,7 +12,7 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr size_t kDatabaseAt = 2;
-constexpr size_t kHashAt = 3;
+constexpr size_t kHashAt = kSlotAndDatabaseBytes;
 constexpr uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;
 
 void StorePrefix(Slot slot, Database database, uint64_t hash, char* at) {

@@ -15,18 +15,6 @@ namespace {
 // records can then make its partition rebuild once more.
 constexpr size_t kMostNotedLosses = 1 << 20;
 
-// Whether the neighbour of the store key `sought` has to be checked. Nearly every search for a new
-// key asks this, so the answer must not cost the checksum of a large record. The hash in a store
-// key vouches for the key, but nothing in it vouches for the slot and the database.
-bool MayHaveDamagedKey(const storage::Neighbour& neighbour, std::string_view sought) {
-  constexpr size_t kSmallRecordBytes = 2048;
-  const std::string_view key = neighbour.key;
-  if (key.empty()) return false;
-  if (key.starts_with(sought.substr(0, kSlotAndDatabaseBytes))) return !HasHashOfItsKey(key);
-  return neighbour.value.size() <= kSmallRecordBytes ||
-         key.ends_with(sought.substr(kSlotAndDatabaseBytes));
-}
-
 }  // namespace
 
 uint64_t Losses::IdOf(Partition partition, std::string_view store_key) {
@@ -53,27 +41,6 @@ void Losses::NoteAll(Partition partition) {
   partitions_.set(partition);
   IsPlanted(Mutation::kKeepsReceivedOfLost) ? vnodes_->Rotate(partition)
                                             : vnodes_->Renew(partition);
-}
-
-bool Losses::NoteDamaged(std::string_view store_key, const storage::Neighbours& neighbours) {
-  bool has_any = false;
-  for (const storage::Neighbour& each : neighbours) {
-    if (!MayHaveDamagedKey(each, store_key) || HasRightChecksum(each.key, each.value) ||
-        !IsStillStored(each))
-      continue;
-    Note(PartitionOf(SlotIn(store_key)), each.key);
-    has_any = true;
-  }
-  return has_any;
-}
-
-// Whether the record has been neither changed nor deleted since the last flush. A damaged key may
-// be out of order, so that the data file is searched for it in vain. For a deleted key, it is not
-// searched at all.
-bool Losses::IsStillStored(const storage::Neighbour& neighbour) {
-  storage::Neighbours others;
-  const auto found = engine_->Find(storage::Keyspace::kData, neighbour.key, &others);
-  return found ? found->value == neighbour.value : !others[0].key.empty() || !others[1].key.empty();
 }
 
 // A record with a damaged store key keeps its position in the store, but its key may now name any

@@ -34,13 +34,9 @@ class Losses {
   }
   // Notes that any record of the partition may be lost, and makes the partition rebuild.
   void NoteAll(Partition partition);
-  // Call this when the data file has no record under `store_key`. A neighbour whose store key is
-  // damaged may be that record, or may hide it. This notes such neighbours, and returns whether
-  // there is one.
-  bool NoteDamaged(std::string_view store_key, const storage::Neighbours& neighbours);
   // Call this when another replica has a write to the key that this replica has received, but no
   // longer has any trace of. Usually the key was deleted and its tombstone forgotten. But the
-  // record may have a damaged store key, and a flush may have moved it away from its neighbours. So
+  // record may have a damaged store key that a search does not notice (damaged_neighbours.h). So
   // this checks the records in and around the key's slot, and notes the damaged ones. Each slot is
   // checked at most once a second.
   void LookAround(std::string_view store_key, int64_t now_ms);
@@ -55,7 +51,6 @@ class Losses {
 
  private:
   static uint64_t IdOf(Partition partition, std::string_view store_key);
-  bool IsStillStored(const storage::Neighbour& neighbour);
 
   storage::Engine* engine_;
   Vnodes* vnodes_;

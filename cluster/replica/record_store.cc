@@ -11,6 +11,7 @@
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 #include "cluster/record/spliced_record.h"
+#include "cluster/replica/damaged_neighbours.h"
 #include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_walk.h"
 #include "storage/check.h"
@@ -95,18 +96,42 @@ void RecordStore::Recount(const DatabaseCounts& counts) {
 
 // ---- one record
 
-// A missing page needs no look at its neighbours, since its directory lists it. After the rebuild,
-// a key is absent even if the damaged record could not be erased.
+// A missing page needs no look at its neighbours, since its directory lists it.
 std::expected<storage::Engine::Found, StoredRecord::State> RecordStore::Find(
     std::string_view store_key) {
-  const Partition partition = PartitionOf(SlotIn(store_key));
-  const bool may_rebuild = !ownership_.alone && ownership_.Owns(partition) && !IsPageKey(store_key);
+  const bool looks = ownership_.Owns(PartitionOf(SlotIn(store_key))) && !IsPageKey(store_key);
   storage::Neighbours neighbours;
-  const auto found = engine_->Find(Keyspace::kData, store_key, may_rebuild ? &neighbours : nullptr);
+  const auto found = engine_->Find(Keyspace::kData, store_key, looks ? &neighbours : nullptr);
   if (found) return *found;
-  const bool may_be_lost = losses_.NoteDamaged(store_key, neighbours) && !IsComplete(partition);
-  return std::unexpected(may_be_lost ? StoredRecord::State::kDamaged
-                                     : StoredRecord::State::kAbsent);
+  return std::unexpected(MayBeLost(store_key, neighbours) ? StoredRecord::State::kDamaged
+                                                          : StoredRecord::State::kAbsent);
+}
+
+// An owner with peers suspects every damaged neighbour, because the rebuild ends its doubt. A node
+// without peers would answer with errors for good, so it suspects only what can hide this key.
+bool RecordStore::MayBeLost(std::string_view store_key, const storage::Neighbours& neighbours) {
+  const Partition partition = PartitionOf(SlotIn(store_key));
+  bool may_be_lost = false;
+  for (const DamagedNeighbour& each : DamagedAmong(neighbours, store_key, *engine_)) {
+    NoteLoss(partition, each.store_key);
+    may_be_lost |=
+        ownership_.alone ? each.is_sought || each.is_out_of_order : !IsComplete(partition);
+  }
+  return may_be_lost;
+}
+
+// Call this before a write to the record. If the record stands under a damaged store key, the write
+// replaces it there too. An owner with peers erases it after the rebuild instead.
+void RecordStore::EraseMisnamed(const StoredRecord& record) {
+  if (record.state != StoredRecord::State::kDamaged || !ownership_.alone) return;
+  storage::Neighbours neighbours;
+  if (engine_->Find(Keyspace::kData, record.store_key, &neighbours)) return;
+  for (const DamagedNeighbour& each : DamagedAmong(neighbours, record.store_key, *engine_)) {
+    if (!each.is_sought || each.is_out_of_order) continue;
+    engine_->Delete(Keyspace::kData, each.store_key);
+    CountBytes(record.partition(), each.bytes, /*is_tombstone=*/false, -1);
+    if (IsKeyOfClients(record)) Decrement(CountsToChange(record.database()).keys);
+  }
 }
 
 void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
@@ -119,7 +144,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.gone_at = record.fields_due = kNoExpiry;
   if (!stored) {
     record.state = stored.error();
-    record.fault = ContainerFault::kChecksum;
+    if (record.state == StoredRecord::State::kDamaged) record.fault = ContainerFault::kChecksum;
     record.counted = false;
     record.bytes = 0;
     record.container.clear();
@@ -247,6 +272,7 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
     live_digests_.Note(record.packed, record.container.context, record.live);
   const bool is_live = is_packed || !record.container.IsDeleted();
   const size_t bytes = NoteSaved(record, is_live, bytes_.size());
+  EraseMisnamed(record);
   Put(record, is_live);
   return bytes;
 }
@@ -354,6 +380,7 @@ void RecordStore::Erase(const StoredRecord& record) {
   NoteChange(record, 0);
   MoveExpiry(record, kNoExpiry);
   MoveFieldsDue(record, kNoExpiry);
+  EraseMisnamed(record);
   engine_->Delete(Keyspace::kData, record.store_key);
   if (record.is_block_record()) block_records_.Note(record.key(), /*is_live=*/false);
   losses_.OnReplaced(record.partition(), record.store_key);

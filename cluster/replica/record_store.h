@@ -114,8 +114,8 @@ class RecordStore {
               const Ownership& ownership, std::vector<std::string>& damage);
 
   // Returns what is stored under the store key, without checking it. If there is nothing, it
-  // returns kAbsent, or kDamaged if the record may stand under a damaged store key (losses.h). The
-  // partition then rebuilds.
+  // returns kAbsent, or kDamaged if the record may stand under a damaged store key
+  // (damaged_neighbours.h). In a cluster, the partition then rebuilds.
   std::expected<storage::Engine::Found, StoredRecord::State> Find(std::string_view store_key);
   // Loads what is stored under record.store_key.
   void Load(StoredRecord& record) { LoadAs(record, nullptr); }
@@ -247,6 +247,8 @@ class RecordStore {
     counts_touched_ = true;
     return counts_[database];
   }
+  bool MayBeLost(std::string_view store_key, const storage::Neighbours& neighbours);
+  void EraseMisnamed(const StoredRecord& record);
   void LoadAs(StoredRecord& record, PackedElements* packed);
   void UnpackItems(StoredRecord& record);
   static RecordDigest DigestNow(const StoredRecord& record);

@@ -22,6 +22,15 @@ def flip_byte_in_log(node, text):
     raise AssertionError(f"no log has {text}")
 
 
+def damage_store_key(node, key, offset=0):
+    """Flips the lowest bit of the byte at this distance from the key's name in the data file."""
+    with open(node.directory / "data.mdb", "r+b") as file:
+        data = file.read()
+        for found in re.finditer(key, data):
+            at = found.start() + offset
+            os.pwrite(file.fileno(), bytes([data[at] ^ 1]), at)
+
+
 def await_complete(nodes):
     until(lambda: all(node.info("min_copies") == len(nodes) for node in nodes))
 
@@ -80,14 +89,62 @@ class Damage(unittest.TestCase):
         until(lambda: b"hold the same" in self.nodes[0]("CLUSTER VERIFY"))  # later comparisons read no record
         self.nodes[0]("RPUSH", "another key", "for the term")
         for node, key in zip(self.nodes, keys):
-            with open(node.directory / "data.mdb", "r+b") as file:
-                for found in re.finditer(key, file.read()):
-                    os.pwrite(file.fileno(), b"X", found.start())
+            damage_store_key(node, key)
             self.assertEqual(node("APPEND", key, "b"), 2)
             until(lambda: node.info("damaged_records_found") > 0)
             await_complete(self.nodes)
         self.assert_everywhere([b"ab"] * 3, "MGET", *keys)
         until(lambda: [node("DBSIZE") for node in self.nodes] == [4] * 3)
+
+
+class DamageAlone(unittest.TestCase):
+    def start_with_damage(self, keys, damaged, offset=0):
+        node = self.enterContext(Lab()).cartwheel()
+        for key in keys:
+            node("SET", key, "a")
+        node("SAVE")
+        node.kill()
+        damage_store_key(node, damaged, offset)
+        node.start()
+        return node
+
+    def assert_damaged(self, node, *command):
+        with self.assertRaisesRegex(redis.ResponseError, "stored record of this key is damaged"):
+            node(*command)
+
+    def test_a_key_whose_name_is_damaged_gives_an_error_until_it_is_set_or_deleted(self):
+        for cure, value in ((("SET", "the key", "b"), b"b"), (("DEL", "the key"), None)):
+            node = self.start_with_damage(["the key", "another key"], b"the key")
+            for command in (("GET", "the key"), ("APPEND", "the key", "b"), ("SETNX", "the key", "b")):
+                self.assert_damaged(node, *command)
+            self.assertEqual(node("MGET", "another key", *(f"missing {i}" for i in range(50))), [b"a"] + [None] * 50)
+            node(*cure)
+            node("SAVE")
+            self.assertEqual(node("GET", "the key"), value)
+            self.assertEqual(node("DBSIZE"), 2 if value else 1)
+            self.assertEqual(len(node("KEYS", "*")), 2 if value else 1)
+
+    def test_no_key_looks_missing_beside_a_store_key_that_is_out_of_order(self):
+        keys = [f"{{t}}key {i:02}" for i in range(20)]
+        hidden = 0
+        for damaged in keys[::4]:
+            node = self.start_with_damage(keys, damaged.encode(), -9)  # the database
+            self.assert_damaged(node, "GET", damaged)
+            for key in set(keys) - {damaged}:
+                try:
+                    self.assertEqual(node("GET", key), b"a")
+                except redis.ResponseError:
+                    self.assert_damaged(node, "GET", key)
+                    hidden += 1
+            node("SET", damaged, "b")
+            node("SAVE")
+            self.assertEqual(node("GET", damaged), b"b")
+        self.assertGreater(hidden, 0)
+
+    def test_a_long_key_whose_name_is_damaged_gives_an_error(self):
+        key = b"begin" + b"-" * 1000 + b"end"
+        for part in (b"begin", b"-end"):
+            self.assert_damaged(self.start_with_damage([key], part), "GET", key)
 
 
 class Rename(unittest.TestCase):

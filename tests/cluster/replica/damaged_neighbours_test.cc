@@ -1,5 +1,5 @@
-// How an owner finds a record that stands under a damaged store key in its data file.
-#include "cluster/replica/losses.h"
+// How a node finds a record that stands under a damaged store key in its data file.
+#include "cluster/replica/damaged_neighbours.h"
 
 #include <optional>
 #include <string>
@@ -10,7 +10,7 @@
 #include "cluster/replica/record_store.h"
 #include "tests/storage/durable_machine.h"
 
-namespace cartwheel::cluster::losses_test {
+namespace cartwheel::cluster::damaged_neighbours_test {
 namespace {
 
 using storage::Keyspace;
@@ -56,7 +56,7 @@ class DamagedStoreKey : public testing::Test {
     store_.reset();
     machine_.Restart();
     store_.emplace(machine_.engine(), DatabaseCounts{}, 1,
-                   Ownership{.alone = false, .owned = PartitionSet().set()}, damage_);
+                   Ownership{.alone = alone_, .owned = PartitionSet().set()}, damage_);
     store_->vnodes().MarkAllComplete();
   }
   bool IsComplete() const { return store_->IsComplete(PartitionOfKey("{t}")); }
@@ -64,6 +64,7 @@ class DamagedStoreKey : public testing::Test {
   storage::DurableMachine machine_;
   std::vector<std::string> damage_;
   std::optional<RecordStore> store_;
+  bool alone_ = false;
 };
 
 TEST_F(DamagedStoreKey, IsFoundByASearchForTheRightKeyWhicheverByteItIs) {
@@ -110,5 +111,40 @@ TEST_F(DamagedStoreKey, IsNotSuspectedOfSoundNeighbours) {
   EXPECT_EQ(store_->losses().count(), 0U);
 }
 
+class DamagedStoreKeyAlone : public DamagedStoreKey {
+ protected:
+  DamagedStoreKeyAlone() { alone_ = true; }
+
+  bool IsStored(std::string_view store_key) {
+    return machine_.engine().Get(Keyspace::kData, store_key).has_value();
+  }
+};
+
+TEST_F(DamagedStoreKeyAlone, MakesItsKeyDamagedAndNoOtherUntilItIsErased) {
+  for (const size_t size : {size_t{10}, kLarge}) {
+    for (size_t byte = 0; byte < kStoreKeyPrefix + 4; ++byte) {
+      const std::string wrong = Damage(Put("{t}a", size), byte);
+      Start();
+      EXPECT_EQ(Load("{t}b").state, State::kAbsent) << size << " " << byte;
+      const StoredRecord record = Load("{t}a");
+      EXPECT_EQ(record.state, State::kDamaged) << size << " " << byte;
+      store_->Erase(record);
+      Start();
+      EXPECT_EQ(Load("{t}a").state, State::kAbsent);
+      EXPECT_FALSE(IsStored(wrong));
+    }
+  }
+}
+
+TEST_F(DamagedStoreKeyAlone, IsReplacedByAWriteOfItsKey) {
+  const std::string wrong = Damage(Put("{t}a", 10), kStoreKeyPrefix);
+  Start();
+  Put("{t}b", 10);
+  EXPECT_TRUE(IsStored(wrong));
+  Put("{t}a", 10);
+  EXPECT_FALSE(IsStored(wrong));
+  EXPECT_EQ(Load("{t}a").state, State::kSound);
+}
+
 }  // namespace
-}  // namespace cartwheel::cluster::losses_test
+}  // namespace cartwheel::cluster::damaged_neighbours_test
