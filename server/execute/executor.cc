@@ -327,11 +327,15 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
   for (const cluster::KeyRef& ref : request.keys) {
     PrefetchFrom(request.keys, values_.size());
     KeyView::Found found{.stored = &loaded_};
-    const auto value = view != nullptr ? view->Load(ref, now_ms, loaded_, kItems, found)
-                                       : replica_.Load(ref, now_ms, loaded_, kItems);
+    auto value = view != nullptr ? view->Load(ref, now_ms, loaded_, kItems, found)
+                                 : replica_.Load(ref, now_ms, loaded_, kItems);
     if (!value) {
-      pass.reply.Error(DamagedRecord(ref, value.error()));
-      return false;
+      // A node without peers cannot get a damaged record back, so DEL must be able to remove it.
+      if (!replica_.is_alone() || !std::holds_alternative<DelOp>(request.operation)) {
+        pass.reply.Error(DamagedRecord(ref, value.error()));
+        return false;
+      }
+      value = cluster::Value{};
     }
     if (pass.access == Access::kRead) NoteRead(pass, ref, value->has_value(), found.siblings());
     if (pass.options.on_load != nullptr) (*pass.options.on_load)(ref, loaded_.container());

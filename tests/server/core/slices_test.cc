@@ -261,6 +261,23 @@ TEST_F(Slices, ADamagedRecordIsAnErrorUntilTheKeyIsReplaced) {
   }
 }
 
+TEST_F(Slices, ADamagedKeyCanBeDeleted) {
+  for (const char* const deletion :
+       {"DEL k", "UNLINK k other k", "EVAL \"return redis.call('del', 'k')\" 0"}) {
+    for (const int items : {2, 500}) {
+      for (const bool is_root : {false, true}) {
+        Run("ZADD k" + NumberedItems(0, items, true));
+        redis_.engine().Put(Keyspace::kData, is_root ? Records().front() : Records().back(),
+                            "!damaged");
+        CloseCollections();
+        EXPECT_EQ(Run(deletion), "(integer) 1") << deletion << items << is_root;
+        EXPECT_EQ(Run("DBSIZE"), "(integer) 0");
+        ExpectNothingLeft();
+      }
+    }
+  }
+}
+
 TEST_F(Slices, AScriptThatFailsHalfwayOnADamagedPageChangesNothing) {
   Run("DEL k");
   Run("SADD k" + NumberedItems(0, 500));
