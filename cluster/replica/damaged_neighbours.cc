@@ -18,6 +18,32 @@ bool MayHaveDamagedKey(const storage::Neighbour& neighbour, std::string_view sou
          key.ends_with(sought.substr(kSlotAndDatabaseBytes));
 }
 
+// Returns the neighbours of a search for `key`. They are empty if the key is found, and also if it
+// is deleted in memory, since the engine then does not search the data file.
+storage::Neighbours NeighboursOf(std::string_view key, storage::Engine& engine) {
+  storage::Neighbours neighbours;
+  engine.Find(storage::Keyspace::kData, key, &neighbours);
+  return neighbours;
+}
+
+// Whether the record has been neither replaced nor deleted since the last flush. If its key is out
+// of order, the data file may be searched for it in vain.
+bool IsStillStored(const storage::Neighbour& record, storage::Engine& engine) {
+  if (const auto value = engine.Get(storage::Keyspace::kData, record.key))
+    return *value == record.value;
+  const storage::Neighbours own = NeighboursOf(record.key, engine);
+  return !own[0].key.empty() || !own[1].key.empty();
+}
+
+// A key is in order if the searches for the keys just below it and just above it end beside it.
+bool IsInOrder(std::string_view key, storage::Engine& engine) {
+  const auto ends_beside = [&](std::string_view other) {
+    const storage::Neighbours neighbours = NeighboursOf(other, engine);
+    return neighbours[0].key == key || neighbours[1].key == key;
+  };
+  return ends_beside(key.substr(0, key.size() - 1)) && ends_beside(std::string(key) + '\0');
+}
+
 }  // namespace
 
 std::vector<DamagedNeighbour> DamagedAmong(const storage::Neighbours& neighbours,
@@ -25,17 +51,11 @@ std::vector<DamagedNeighbour> DamagedAmong(const storage::Neighbours& neighbours
   std::vector<DamagedNeighbour> damaged;
   for (const storage::Neighbour& each : neighbours) {
     if (!MayHaveDamagedKey(each, sought) || HasRightChecksum(each.key, each.value)) continue;
-    // The engine does not search the data file for a key that it has deleted in memory. So only a
-    // key that is out of order gets neighbours of its own.
-    storage::Neighbours own;
-    const auto found = engine.Find(storage::Keyspace::kData, each.key, &own);
-    const bool is_out_of_order = !own[0].key.empty() || !own[1].key.empty();
-    const bool is_unchanged = found && found->value == each.value;
-    if (!is_out_of_order && !is_unchanged) continue;
+    if (!IsStillStored(each, engine)) continue;
     damaged.push_back({.store_key = std::string(each.key),
                        .bytes = each.key.size() + each.value.size(),
                        .is_sought = HasRightChecksum(sought, each.value),
-                       .is_out_of_order = is_out_of_order});
+                       .is_out_of_order = !IsInOrder(each.key, engine)});
   }
   return damaged;
 }

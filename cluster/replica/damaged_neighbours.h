@@ -18,8 +18,8 @@ struct DamagedNeighbour {
   size_t bytes = 0;       // the size of the store key plus the record
   // Whether this is the record that was sought: its checksum is right under the sought key.
   bool is_sought = false;
-  // Whether the damage has put the store key out of order, so that a search for it fails too. Such
-  // a record misleads the search for other keys, and cannot be deleted.
+  // Whether the damage has put the store key out of order. Such a record misleads the search for
+  // other keys, and a flush may fail to find and delete it.
   bool is_out_of_order = false;
 };
 
