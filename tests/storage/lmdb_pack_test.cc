@@ -195,7 +195,6 @@ TEST_F(LmdbPackTest, APackerThatFollowsAFlushChangesNothingElse) {
   UsedPages();
 }
 
-// Nor does a flush whose packing fails.
 // A search for the right key must still end beside the record (storage::Neighbour).
 TEST_F(LmdbPackTest, ARecordWhoseKeyIsDamagedKeepsItsPlace) {
   Churn(20'000, 100, 8);
@@ -216,6 +215,7 @@ TEST_F(LmdbPackTest, ARecordWhoseKeyIsDamagedKeepsItsPlace) {
   }
 }
 
+// Nor does a flush whose packing fails.
 TEST_F(LmdbPackTest, WithoutRoomNothingIsLost) {
   transaction_keys_ = 20;  // leave few pages free
   Churn(5000, 100, 20);
