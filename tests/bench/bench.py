@@ -6,7 +6,7 @@ whose speed drifts is unfair to both alike. Printed are medians, the spread of C
 ratios; on a shared machine CPU per operation is the figure to trust.
 
     make bench WHAT=node                           everything, 5 repetitions
-    make bench WHAT=node BENCH="-n 3 --only get"   some of it; the later rows are always, memory, large, restart
+    make bench WHAT=node BENCH="-n 3 --only get"   some of it; the later rows are always, memory, large, cold, restart
 """
 import argparse
 import csv

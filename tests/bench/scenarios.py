@@ -1,4 +1,5 @@
 """What one number per operation does not tell: a dataset larger than the memory, a restart, memory itself."""
+import contextlib
 import os
 import socket
 import statistics
@@ -76,6 +77,28 @@ def large_dataset(cartwheel, maxmemory_mib=128, seconds=15):
         server.stop()
 
 
+def cold_reads(cartwheel, repetitions, maxmemory_mib=128, requests=300_000):
+    """CPU for a pipelined GET from a dataset of four times maxmemory, beside a node whose memory holds all of it."""
+    keys = maxmemory_mib * MIB * 4 // 160
+    with contextlib.ExitStack() as stack:
+        costs = {}
+        for maxmemory in (f"{maxmemory_mib}mb", "4gb"):
+            server = Server("cartwheel", [cartwheel, "--maxmemory", maxmemory])
+            stack.callback(server.stop)
+            fill(server, 0, keys, 100)
+            server.call("SAVE")
+            costs[server] = []
+        for _ in range(1 + repetitions):  # the first one warms up
+            for server, runs in costs.items():
+                before = server.cpu_seconds()
+                subprocess.run(["redis-benchmark", "-p", str(server.port), "-t", "get", "-n", str(requests), "-P", "16",
+                                "-r", str(keys), "-q"], capture_output=True, timeout=300, check=True)
+                runs.append((server.cpu_seconds() - before) / requests * 1e6)
+        cold, warm = (statistics.median(runs[1:]) for runs in costs.values())
+        return [(f"{keys / 1e6:.1f}M keys, maxmemory {maxmemory_mib} MiB: CPU for a GET P16",
+                 f"{cold:.1f} us ({warm:.1f} with 4 GiB)", "", "", True)]
+
+
 def restart(cartwheel, keys=4_000_000, log_mib=1024):
     """Time from kill -9 to the first PONG with so many keys and so long a log."""
     server = Server("cartwheel", [cartwheel, "--maxmemory", "4gb", "--checkpoint-log-size", "8gb",
@@ -137,6 +160,7 @@ SCENARIOS = {
     "always": lambda options: always(options.server, options.n),
     "memory": lambda options: memory(options.server),
     "large": lambda options: large_dataset(options.server),
+    "cold": lambda options: cold_reads(options.server, options.n),
     "restart": lambda options: restart(options.server),
 }
 
