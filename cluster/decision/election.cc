@@ -92,14 +92,14 @@ bool Election::MayWin(const Candidate& candidate) const {
 }
 
 // Whether the sounding still waits for the answer of `other`. The wait is shorter if a third owner
-// has lost its link to `other`, since `other` has then probably failed. The lost link of a third
-// owner that is starting or stopping does not count.
+// says that it does not reach `other`, since `other` has then probably failed. That does not count
+// while the third owner is starting or stopping.
 bool Election::IsAwaited(NodeId other, const TeamId& others, int64_t now_us) const {
   constexpr int64_t kShareOfMissed = 5;
   const bool is_missed = std::ranges::any_of(others, [&](NodeId third) {
     return context_.peers.health().Answers(third) &&
            context_.peers.status().PhaseOf(third) == PeerPhase::kServes &&
-           context_.standings.IsBroken(third, other);
+           context_.standings.Misses(third, other);
   });
   return now_us < since_us_ + context_.options.patience_us() / (is_missed ? kShareOfMissed : 1);
 }

@@ -92,6 +92,17 @@ TEST_F(TeamOfThree, ACoordinatorMayFinishThoughAnOwnerThatStartsDoesNotReachItYe
   EXPECT_NE(TeamsOf(kX).Touch(Moving())->term(), kNoTerm);
 }
 
+// Y is back and reaches A. The last that X has heard from A is that it misses Y.
+TEST_F(TeamOfThree, ACoordinatorMayFinishThoughItHasSaidThatItMissesAnOwner) {
+  const Term term = TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now());
+  machines_[kA].node->PeerDown(IdOf(kY), now());
+  Run(80'000);
+  EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
+  TeamsOf(kA).Leave(Moving(), term);
+  Run(40'000);
+  EXPECT_NE(TeamsOf(kX).Touch(Moving())->term(), kNoTerm);
+}
+
 TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
   SetRing(State::kPrepare);
   Run(kSecondUs);
