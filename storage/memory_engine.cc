@@ -128,7 +128,7 @@ void MemoryEngine::Splice(Keyspace keyspace, std::string_view key, const Splicin
       pin != pins_.end() && (pin->first < committed_ || pin->second.readers > 1);
   if (is_in_snapshot) return Engine::Splice(keyspace, key, splicing);
   std::string inverse;
-  splicing.InverseFor(*before).EncodeTo(inverse);
+  splicing.EncodeInverseTo(*before, inverse);
   if (Table(keyspace).Splice(key, VersionTable::kNewest, splicing) <= committed_)
     spliced_.push_back({keyspace, std::string(key), std::move(inverse)});
   batch_open_ = true;

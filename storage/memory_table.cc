@@ -135,8 +135,8 @@ void MemoryTable::Splice(Keyspace keyspace, std::string_view key, const Splicing
   }
   BeginTurn();
   if (entry->sequence() <= turn_began_after_) {
-    splicing.InverseFor(entry->value())
-        .EncodeTo(spliced_.emplace_back(Spliced{entry, keyspace, {}}).inverse);
+    splicing.EncodeInverseTo(entry->value(),
+                             spliced_.emplace_back(Spliced{entry, keyspace, {}}).inverse);
     CountChange(keyspace, 1);
   }
   entry->Splice(splicing);

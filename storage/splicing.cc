@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <span>
 
 #include "storage/varint.h"
 
@@ -11,6 +12,11 @@ namespace {
 
 // Twice the largest value. It bounds the memory that ill-formed bytes can ask for.
 constexpr uint64_t kMostSplicedBytes = 1 << 30;
+constexpr size_t kMostHeadBytes = 2 * kMostVarintBytes;  // of an encoded splice
+
+inline char* PutSplice(Splice splice, char* at) {
+  return splice.CopyBytesTo(PutVarint(splice.bytes.size(), PutVarint(splice.offset, at)));
+}
 
 void AppendNumber(uint64_t number, std::string& out) {
   char bytes[kMostVarintBytes];
@@ -32,7 +38,7 @@ void Splicing::WriteTo(char* value) const {
   size_t size = kept;
   for (const Splice& splice : splices) {
     if (splice.offset > size) std::memset(value + size, 0, splice.offset - size);
-    splice.bytes.copy(value + splice.offset, splice.bytes.size());
+    splice.CopyBytesTo(value + splice.offset);
     size = std::max(size, splice.end());
   }
 }
@@ -42,28 +48,30 @@ void Splicing::ApplyTo(std::string& value) const {
   WriteTo(value.data());
 }
 
-[[gnu::flatten]] Splicing Splicing::InverseFor(std::string_view value) const {
-  Splicing inverse{.kept = kept, .splices = {}};
-  inverse.splices.reserve(splices.size() + 1);
-  const std::string_view staying = value.substr(0, kept);
-  for (const Splice& splice : splices) {
-    if (splice.offset >= staying.size()) break;
-    inverse.splices.push_back({splice.offset, staying.substr(splice.offset, splice.bytes.size())});
-  }
-  if (value.size() > kept) inverse.splices.push_back({kept, value.substr(kept)});
-  return inverse;
-}
-
 void Splicing::EncodeTo(std::string& out) const {
   const size_t before = out.size();
   size_t most = before + kMostVarintBytes;
-  for (const Splice& splice : splices) most += 2 * kMostVarintBytes + splice.bytes.size();
+  for (const Splice& splice : splices) most += kMostHeadBytes + splice.bytes.size();
   out.resize_and_overwrite(most, [&](char* first, size_t) {
     char* at = PutVarint(kept, first + before);
-    for (const auto& [offset, bytes] : splices) {
-      at = PutVarint(bytes.size(), PutVarint(offset, at));
-      at += bytes.copy(at, bytes.size());
-    }
+    for (const Splice& splice : splices) at = PutSplice(splice, at);
+    return static_cast<size_t>(at - first);
+  });
+}
+
+void Splicing::EncodeInverseTo(std::string_view value, std::string& out) const {
+  const std::string_view staying = value.substr(0, kept);
+  const Splice cut_off{staying.size(), value.substr(staying.size())};
+  const std::span within(splices.begin(),
+                         std::ranges::lower_bound(splices, staying.size(), {}, &Splice::offset));
+  const size_t before = out.size();
+  size_t most = before + kMostVarintBytes + kMostHeadBytes + cut_off.bytes.size();
+  for (const Splice& splice : within) most += kMostHeadBytes + splice.bytes.size();
+  out.resize_and_overwrite(most, [&](char* first, size_t) {
+    char* at = PutVarint(kept, first + before);
+    for (const auto& [offset, bytes] : within)
+      at = PutSplice({offset, staying.substr(offset, bytes.size())}, at);
+    if (!cut_off.bytes.empty()) at = PutSplice(cut_off, at);
     return static_cast<size_t>(at - first);
   });
 }

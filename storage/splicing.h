@@ -17,6 +17,11 @@ struct Splice {
   std::string_view bytes;
 
   size_t end() const { return offset + bytes.size(); }
+  // Returns the end of the copy. Most splices have one byte, which is not worth a call of memcpy.
+  char* CopyBytesTo(char* to) const {
+    bytes.size() == 1 ? void(*to = bytes[0]) : void(bytes.copy(to, bytes.size()));
+    return to + bytes.size();
+  }
   bool operator==(const Splice&) const = default;
 };
 
@@ -28,10 +33,10 @@ struct Splicing {
   // `value` must have room for SizeAfter() bytes.
   void WriteTo(char* value) const;
   void ApplyTo(std::string& value) const;
-  // Returns the splicing that turns the result into `value` again. Its bytes are views of `value`.
-  Splicing InverseFor(std::string_view value) const;
 
   void EncodeTo(std::string& out) const;
+  // Encodes the splicing that turns the result into `value` again.
+  void EncodeInverseTo(std::string_view value, std::string& out) const;
   // Returns nullopt if the bytes are ill-formed. The result has views of `bytes`.
   static std::optional<Splicing> Decode(std::string_view bytes);
 

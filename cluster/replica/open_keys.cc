@@ -41,7 +41,7 @@ bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key,
   }
   offsets_.erase(whole);
   std::string image(1, '\0');
-  splicing->InverseFor(record).EncodeTo(image);
+  splicing->EncodeInverseTo(record, image);
   ByteWriter(bytes).Bytes(store_key).Bytes(image);
   return true;
 }

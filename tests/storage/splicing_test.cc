@@ -60,7 +60,9 @@ TEST(Splicing, IsUndoneByItsInverseAndSurvivesEncoding) {
     std::string value = before;
     splicing.ApplyTo(value);
     ASSERT_EQ(value, spliced.value());
-    splicing.InverseFor(before).ApplyTo(value);
+    std::string inverse;
+    splicing.EncodeInverseTo(before, inverse);
+    Splicing::Decode(inverse)->ApplyTo(value);
     ASSERT_EQ(value, before);
   }
 }
