@@ -2,40 +2,83 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace cartwheel::cluster {
+namespace {
 
-// Each round writes the bytes up to the next splice. No splice grows at its front, since that would
-// move all of its bytes.
+// Returns the first chunk that ends behind `offset`, or else the last chunk.
+auto ChunkAt(auto& chunks, uint64_t offset) {
+  return std::partition_point(chunks.begin(), chunks.end() - 1,
+                              [offset](const auto& chunk) { return chunk.back().end() <= offset; });
+}
+
+// Returns the first part that ends behind `offset`. Most writes ascend, and need no search.
+auto PartAt(auto& chunk, uint64_t offset) {
+  const auto ends_before = [offset](const auto& part) { return part.end() <= offset; };
+  return chunk.empty() || ends_before(chunk.back())
+             ? chunk.end()
+             : std::partition_point(chunk.begin(), chunk.end() - 1, ends_before);
+}
+
+}  // namespace
+
 [[gnu::flatten]] void Splices::Write(uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
-    const auto next = by_offset_.upper_bound(offset);
-    const std::string_view part =
-        next == by_offset_.end() ? bytes : bytes.substr(0, next->first - offset);
-    auto* const before = next == by_offset_.begin() ? nullptr : &*std::prev(next);
-    if (before != nullptr && before->first + before->second.size() >= offset) {
-      before->second.replace(offset - before->first, part.size(), part);
-    } else {
-      by_offset_.emplace_hint(next, offset, part);
-    }
-    offset += part.size();
-    bytes.remove_prefix(part.size());
+    const size_t written = WriteOnePart(offset, bytes);
+    offset += written;
+    bytes.remove_prefix(written);
   }
 }
 
-void Splices::Join(const Splices& later) {
-  for (const auto& [offset, bytes] : later.by_offset_) Write(offset, bytes);
+// Writes as many of the bytes as fit into the part or the gap at `offset`, and returns their count.
+size_t Splices::WriteOnePart(uint64_t offset, std::string_view bytes) {
+  constexpr ptrdiff_t kMostPartsOfChunk = 256;
+  constexpr size_t kUsualParts = 16;
+  if (chunks_.empty()) chunks_.emplace_back().reserve(kUsualParts);
+  const auto chunk = ChunkAt(chunks_, offset);
+  const auto next = PartAt(*chunk, offset);
+  if (next != chunk->end()) {
+    if (next->offset <= offset)
+      return bytes.copy(&bytes_[next->at + (offset - next->offset)], next->end() - offset);
+    bytes = bytes.substr(0, next->offset - offset);
+  }
+  Part* const before = next == chunk->begin() ? nullptr : &*std::prev(next);
+  if (before != nullptr && before->end() == offset && before->at + before->size == bytes_.size()) {
+    before->size += bytes.size();
+  } else {
+    chunk->insert(next, {offset, bytes_.size(), bytes.size()});
+  }
+  bytes.size() == 1 ? bytes_ += bytes[0] : bytes_ += bytes;
+  if (std::ssize(*chunk) > kMostPartsOfChunk) {
+    Chunk upper(chunk->begin() + kMostPartsOfChunk / 2, chunk->end());
+    chunk->resize(kMostPartsOfChunk / 2);
+    chunks_.insert(chunk + 1, std::move(upper));
+  }
+  return bytes.size();
 }
 
-void Splices::WriteOver(uint64_t offset, std::span<char> part) const {
+storage::Splice Splices::SpliceOf(const Part& part) const {
+  return {part.offset, {&bytes_[part.at], part.size}};
+}
+
+void Splices::Join(const Splices& later) {
+  for (const Chunk& chunk : later.chunks_) {
+    for (const Part& part : chunk) Write(part.offset, later.SpliceOf(part).bytes);
+  }
+}
+
+[[gnu::flatten]] void Splices::WriteOver(uint64_t offset, std::span<char> part) const {
+  if (offset >= end()) return;
   const uint64_t part_end = offset + part.size();
-  auto each = by_offset_.upper_bound(offset);
-  if (each != by_offset_.begin()) --each;
-  for (; each != by_offset_.end() && each->first < part_end; ++each) {
-    const auto& [at, bytes] = *each;
-    const uint64_t first = std::max(at, offset);
-    const uint64_t end = std::min(at + bytes.size(), part_end);
-    if (first < end) bytes.copy(&part[first - offset], end - first, first - at);
+  for (auto chunk = ChunkAt(chunks_, offset); chunk != chunks_.end(); ++chunk) {
+    for (auto each = PartAt(*chunk, offset); each != chunk->end(); ++each) {
+      const uint64_t first = std::max(each->offset, offset);
+      if (first >= part_end) return;
+      const std::string_view bytes =
+          SpliceOf(*each).bytes.substr(first - each->offset, part_end - first);
+      storage::Splice{first, bytes}.CopyBytesTo(&part[first - offset]);
+    }
   }
 }
 
@@ -44,20 +87,12 @@ void Splices::ApplyTo(std::string& string) const {
   WriteOver(0, string);
 }
 
-uint64_t Splices::end() const {
-  return empty() ? 0 : by_offset_.rbegin()->first + by_offset_.rbegin()->second.size();
-}
-
-uint64_t Splices::bytes() const {
-  uint64_t sum = 0;
-  for (const auto& [offset, bytes] : by_offset_) sum += bytes.size();
-  return sum;
-}
-
 [[gnu::flatten]] std::vector<storage::Splice> Splices::List() const {
   std::vector<storage::Splice> list;
-  list.reserve(by_offset_.size());
-  for (const auto& [offset, bytes] : by_offset_) list.push_back({offset, bytes});
+  if (!empty()) list.reserve(chunks_.front().size());
+  for (const Chunk& chunk : chunks_) {
+    for (const Part& part : chunk) list.push_back(SpliceOf(part));
+  }
   return list;
 }
 

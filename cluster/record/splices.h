@@ -3,8 +3,8 @@
 // gap.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,15 +24,31 @@ class Splices {
   void WriteOver(uint64_t offset, std::span<char> part) const;
   void ApplyTo(std::string& string) const;
 
-  bool empty() const { return by_offset_.empty(); }
+  bool empty() const { return bytes_.empty(); }
   // The offset behind the last byte that is written, or 0.
-  uint64_t end() const;
-  uint64_t bytes() const;
-  // Returns views of the splices, as storage::Splicing wants them.
+  uint64_t end() const { return empty() ? 0 : chunks_.back().back().end(); }
+  uint64_t bytes() const { return bytes_.size(); }
+  // Returns the splices as storage::Splicing wants them. Their bytes are views, which are valid
+  // until this object is changed or moved.
   std::vector<storage::Splice> List() const;
 
  private:
-  std::map<uint64_t, std::string> by_offset_;  // none is empty, and none overlaps another
+  struct Part {
+    uint64_t offset;  // in the string
+    size_t at;        // in `bytes_`
+    size_t size;
+
+    uint64_t end() const { return offset + size; }
+  };
+  using Chunk = std::vector<Part>;
+
+  size_t WriteOnePart(uint64_t offset, std::string_view bytes);
+  storage::Splice SpliceOf(const Part& part) const;
+
+  // The parts ascend through all chunks. None is empty, and none overlaps another. A command has
+  // few parts, but a script may have millions. So a new part moves only those of its chunk.
+  std::vector<Chunk> chunks_;
+  std::string bytes_;
 };
 
 }  // namespace cartwheel::cluster
