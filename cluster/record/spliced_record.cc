@@ -18,22 +18,19 @@ namespace {
 constexpr size_t kValueAt = 1;
 constexpr size_t kValueDigestBytes = 8;
 constexpr size_t kHeadSizeBytes = 4;
-constexpr size_t kHashedBlockBytes = 128;
+constexpr size_t kHashedBlockBytes = 32;
 
 char FirstByteFor(std::string_view head) {
   return static_cast<char>(kSplicedFormat << 4 | (head[0] & 0x0f));
 }
 
-// XXH3 can give the same hash to similar blocks under similar seeds, so the offset comes in
-// afterwards.
-[[gnu::flatten]] uint64_t HashOfBlock(size_t offset, std::string_view block) {
-  if (block.empty()) return 0;
-  std::array<char, sizeof(uint64_t)> hash;
-  StoreLittle<sizeof(uint64_t)>(block.size() == kHashedBlockBytes
-                                    ? XXH3_64bits(block.data(), kHashedBlockBytes)
-                                    : storage::ChecksumOf(block, 0),
-                                hash.data());
-  return XXH3_64bits_withSeed(hash.data(), hash.size(), offset);
+// XXH3 can give the same hash to similar blocks under similar seeds, so the offset is spread over
+// all bits of the seed.
+[[gnu::flatten]] inline uint64_t HashOfBlock(size_t offset, std::string_view block) {
+  const uint64_t seed = offset * 0x9e3779b97f4a7c15;
+  if (block.size() == kHashedBlockBytes)
+    return XXH3_64bits_withSeed(block.data(), kHashedBlockBytes, seed);
+  return block.empty() ? 0 : storage::ChecksumOf(block, seed);
 }
 
 uint64_t DigestOfValue(std::string_view value) {
@@ -62,7 +59,8 @@ uint64_t DigestAfter(const SplicedRecord& before, std::span<const storage::Splic
     for (const storage::Splice& splice : splices) {
       if (splice.offset >= end) break;
       const size_t from = std::max(splice.offset, offset);
-      splice.bytes.copy(&block[from - offset], end - from, from - splice.offset);
+      storage::Splice{from, splice.bytes.substr(from - splice.offset, end - from)}.CopyBytesTo(
+          &block[from - offset]);
     }
     while (!splices.empty() && splices.front().end() <= end) splices = splices.subspan(1);
     digest ^= HashOfBlock(offset, old) ^ HashOfBlock(offset, {block.data(), end - offset});

@@ -7,7 +7,7 @@
 //   the *head*: a record of format 2 (container_codec.h), whose one version has no bytes
 //   u32     the size of the head XOR its checksum, since a patch knows its base by these bytes
 //
-// The digest is the XOR of a hash of each block of 128 bytes, so a splice hashes only its own.
+// The digest is the XOR of a hash of each block of 32 bytes, so a splice hashes only its own.
 // The head's checksum covers the store key.
 #pragma once
 

@@ -1,6 +1,7 @@
 #include "cluster/record/spliced_record.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -86,6 +87,22 @@ TEST(SplicedRecord, WithAnyWrongBitOrKeyOrOrderOfBlocksIsRefused) {
   }
   std::swap_ranges(record.begin() + 1, record.begin() + 1025, record.begin() + 1025);
   EXPECT_FALSE(DecodeStored(kStoreKey, record, actors, decoded));
+}
+
+// If two blocks could have the same hash, they would hide each other in the digest.
+TEST(SplicedRecord, HasAnotherDigestForEachPlaceOfOneBit) {
+  ActorTable actors;
+  const std::string head = HeadOf(1, kNoExpiry, actors);
+  std::set<uint64_t> digests;
+  constexpr size_t kBytes = 1013;
+  for (size_t bit = 0; bit < kBytes * 8; ++bit) {
+    std::string value(kBytes, '\0');
+    value[bit / 8] = static_cast<char>(1 << bit % 8);
+    std::string record;
+    EncodeSpliced(value, {}, head, record);
+    digests.insert(SplicedRecord::Split(record)->digest);
+  }
+  EXPECT_EQ(digests.size(), kBytes * 8);
 }
 
 }  // namespace
