@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cluster/base/byte_fields.h"
-#include "cluster/base/murmur_hash.h"
 #include "cluster/record/string_bytes.h"
 
 namespace cartwheel::server {
@@ -51,43 +50,45 @@ uint64_t BloomEditor::Items() const {
   return items;
 }
 
-BloomEditor::Hash BloomEditor::HashOf(std::string_view item) {
-  const uint64_t first = cluster::MurmurHash64A(item, 0xc6a4a7935bd1e995);
-  return {first, cluster::MurmurHash64A(item, first)};
-}
-
 bool BloomEditor::MayHave(std::string_view item) const {
-  return IsInAny({layout_.layers.data(), layout_.layers.size()}, HashOf(item));
+  return IsInAny({layout_.layers.data(), layout_.layers.size()}, BloomHash::Of(item));
 }
 
-bool BloomEditor::IsInAny(std::span<const cluster::BloomLayer> layers, Hash hash) const {
+bool BloomEditor::IsInAny(std::span<const cluster::BloomLayer> layers, BloomHash hash) const {
   for (const cluster::BloomLayer& layer : std::views::reverse(layers)) {
-    uint64_t i = 0;
-    while (i < layer.hashes && IsSet(hash.BitIn(layer, i))) ++i;
-    if (i == layer.hashes) return true;
+    BloomProbes probes(hash, layer);
+    uint64_t set = 0;
+    while (set < layer.hashes && IsSet(probes.Next())) ++set;
+    if (set == layer.hashes) return true;
   }
   return false;
 }
 
-// Looks at the last layer. A splice also hashes the bytes around it (spliced_record.h), so this
-// fetches them all first, and the cache misses overlap.
-void BloomEditor::FindUnset(Hash hash, Bits& unset) const {
-  const cluster::BloomLayer& layer = layout_.layers.back();
+// Looks at the last layer. It fetches all bytes first, so that the cache misses overlap. A splice
+// also hashes the 32 bytes around it (spliced_record.h), which may be in two cache lines.
+void BloomEditor::FindUnset(BloomHash hash, Bits& unset) const {
+  const cluster::BloomLayer layer = layout_.layers.back();
   unset.resize(layer.hashes, boost::container::default_init);
-  for (uint64_t i = 0; i < layer.hashes; ++i) {
-    unset[i] = hash.BitIn(layer, i);
-    const uint64_t block = unset[i] / 8 & ~uint64_t{127};
-    for (const uint64_t at : {block, block + 64, block + 127})
-      __builtin_prefetch(&value_.bytes[std::min(at, value_.bytes.size() - 1)]);
+  BloomProbes probes(hash, layer);
+  const std::string_view bytes = value_.bytes;
+  for (uint64_t& bit : unset) {
+    bit = probes.Next();
+    __builtin_prefetch(&bytes[bit / 8 & ~uint64_t{31}]);
+    __builtin_prefetch(&bytes[std::min(bit / 8 | 31, bytes.size() - 1)]);
   }
-  const auto set = std::ranges::remove_if(unset, [this](uint64_t bit) { return IsSet(bit); });
-  unset.erase(set.begin(), set.end());
+  // A branch on each bit would go the wrong way half of the time.
+  size_t count = 0;
+  for (const uint64_t bit : unset) {
+    unset[count] = bit;
+    count += IsSet(bit) ? 0 : 1;
+  }
+  unset.resize(count, boost::container::default_init);
 }
 
 std::expected<bool, std::string_view> BloomEditor::Add(std::string_view item) {
   // A copy of so many bytes costs as much as an item's splices.
   constexpr uint64_t kBytesForSplices = 4096;
-  const Hash hash = HashOf(item);
+  const BloomHash hash = BloomHash::Of(item);
   Bits unset;
   FindUnset(hash, unset);
   if (unset.empty() || IsInAny({layout_.layers.data(), layout_.layers.size() - 1}, hash))
@@ -100,15 +101,21 @@ std::expected<bool, std::string_view> BloomEditor::Add(std::string_view item) {
     FindUnset(hash, unset);
   }
   if (value_.bytes.size() <= ++added_ * kBytesForSplices) CopyWhole();
-  for (const uint64_t bit : unset) {
-    const auto byte = static_cast<char>(ByteAt(bit / 8) | 1 << bit % 8);
-    Write(bit / 8, {&byte, 1});
-  }
   cluster::BloomLayer& layer = layout_.layers.back();
   char items[sizeof(uint64_t)];
   cluster::StoreLittle<sizeof(items)>(layer.items = ItemsIn(layer) + 1, items);
   Write(layer.at, {items, sizeof(items)});
+  Set(unset);
   return true;
+}
+
+// Splices are cheapest in ascending order.
+void BloomEditor::Set(Bits& bits) {
+  std::ranges::sort(bits);
+  for (const uint64_t bit : bits) {
+    const auto byte = static_cast<char>(ByteAt(bit / 8) | 1 << bit % 8);
+    Write(bit / 8, {&byte, 1});
+  }
 }
 
 void BloomEditor::Read(uint64_t offset, std::span<char> part) const {
@@ -121,9 +128,10 @@ inline bool BloomEditor::IsSet(uint64_t bit) const {
 }
 
 inline uint8_t BloomEditor::ByteAt(uint64_t offset) const {
+  if (value_.is_plain() && splices_.empty()) return static_cast<uint8_t>(value_.bytes[offset]);
   char byte = value_.bytes[offset];
   if (!value_.is_plain()) value_.unstored->WriteOver(offset, {&byte, 1});
-  if (!splices_.empty()) splices_.WriteOver(offset, {&byte, 1});
+  splices_.WriteOver(offset, {&byte, 1});
   return static_cast<uint8_t>(byte);
 }
 

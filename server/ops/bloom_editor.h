@@ -12,6 +12,7 @@
 #include "cluster/record/bloom_filter.h"
 #include "cluster/record/value.h"
 #include "server/ops/bloom.h"
+#include "server/ops/bloom_hash.h"
 
 namespace cartwheel::server {
 
@@ -38,21 +39,12 @@ class BloomEditor {
   cluster::Change TakeChange();
 
  private:
-  // Bits are counted from the filter's first byte.
-  struct Hash {
-    uint64_t first;
-    uint64_t step;
-
-    uint64_t BitIn(const cluster::BloomLayer& layer, uint64_t i) const {
-      return 8 * layer.bits_at() + (first + i * step) % layer.bits;
-    }
-  };
   using Bits = boost::container::small_vector<uint64_t, 32>;
 
-  static Hash HashOf(std::string_view item);
-  bool IsInAny(std::span<const cluster::BloomLayer> layers, Hash hash) const;
-  void FindUnset(Hash hash, Bits& unset) const;
+  bool IsInAny(std::span<const cluster::BloomLayer> layers, BloomHash hash) const;
+  void FindUnset(BloomHash hash, Bits& unset) const;
   bool IsSet(uint64_t bit) const;
+  void Set(Bits& bits);
   std::string_view AddLayer(uint64_t capacity, double error);
   void Read(uint64_t offset, std::span<char> part) const;
   uint8_t ByteAt(uint64_t offset) const;
