@@ -79,6 +79,8 @@ Result<void> LmdbStore::OpenEnv(const LmdbOptions& options, uint64_t map_bytes) 
   if (code == 0) code = mdb_env_set_maxreaders(env, kMaxReaders);
   const unsigned flags = MDB_NOTLS | (options.sync ? 0U : unsigned{MDB_NOSYNC});
   if (code == 0) code = mdb_env_open(env, directory().c_str(), flags, 0600);
+  // LMDB maps its lock file and allocates before it maps the data, maybe in the room just found.
+  if (code == ENOMEM && map_bytes > kSmallestMap) return OpenEnv(options, map_bytes / 2);
   if (code != 0) return std::unexpected(LmdbError(code, data_file_));
   standby_ = std::make_unique<LmdbStandby>(env_.get());
   MDB_stat stat;

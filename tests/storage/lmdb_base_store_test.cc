@@ -7,6 +7,8 @@
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -150,6 +152,25 @@ TEST(LmdbBaseStore, APlanOfNothingStoresItsPosition) {
                   ->Flush(plan.Build(77), {.transaction_keys = 10})
                   .has_value());
   EXPECT_EQ(OpenBaseOrDie(directory / "store")->covered(), 77U);
+}
+
+TEST(LmdbBaseStore, OpensWhereTheAddressSpaceHasRoomForItsMapAndNothingElse) {
+  const TempDirectory directory;
+  LmdbOptions options = FastOptions().lmdb;
+  options.initial_map_bytes = 64 << 20;
+  const int status = RunInChild([&] {
+    // So that the limit is high enough for a map of that size to be tried.
+    if (::mmap(nullptr, 4ULL << 30, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) == MAP_FAILED) {
+      return 1;
+    }
+    uint64_t pages = 0;
+    std::ifstream("/proc/self/statm") >> pages;
+    const rlim_t bytes = pages * static_cast<uint64_t>(::getpagesize()) + options.initial_map_bytes;
+    const rlimit limit{bytes, bytes};
+    if (::setrlimit(RLIMIT_AS, &limit) != 0) return 2;
+    return OpenBaseOrDie(directory / "store", options)->covered() == 0 ? 0 : 3;
+  });
+  EXPECT_EQ(status, 0);
 }
 
 // Some of the first transactions are kept, so the same plan again must not mind them.
