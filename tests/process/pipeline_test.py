@@ -6,6 +6,7 @@ import unittest
 import redis
 from lab import PATIENT, Lab, free_port, until
 from moving_in import ask_all, random_write
+from raw_client import SLOWDOWN
 from rolling_test import repeating
 
 # Their replies are random, or differ by design.
@@ -112,7 +113,7 @@ class ReadsBetweenWrites(unittest.TestCase):
                                                  each=lambda i: ("--cluster-region", "ew"[i % 2]))
         queues = [self.queue_at(node, f"queue{i}") for i, node in enumerate(nodes)]
         with repeating(*queues[2:]):
-            for queue in queues[:2] * 30:
+            for queue in queues[:2] * (30 // SLOWDOWN):
                 queue()
 
 

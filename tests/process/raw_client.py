@@ -4,8 +4,10 @@ import socket
 import ssl
 import struct
 
+# More than 1 if sanitizers watch the server.
+SLOWDOWN = int(os.environ.get("CARTWHEEL_SLOWDOWN", 1))
 # Long enough for a loaded machine. A test that waits so long has found a connection that hangs.
-PATIENCE_S = 30 * int(os.environ.get("CARTWHEEL_SLOWDOWN", 1))
+PATIENCE_S = 30 * SLOWDOWN
 
 
 def request(*words):

@@ -1,5 +1,6 @@
 """Nodes with the default timeouts: a coordinator that is slow makes no command fail, and one that is gone
 holds none up."""
+import math
 import signal
 import threading
 import time
@@ -34,7 +35,11 @@ class Work(unittest.TestCase):
             self.assertEqual(other("INCR", "n"), count)
         self.assertEqual(replies, [1])
 
-        value = b"0123456789" * 7_000_000
+        # 70 MB, or what takes 20 s under ThreadSanitizer: a node counts as at work for 60 s at most.
+        megabyte = b"0123456789" * 100_000
+        began = time.monotonic()
+        gateway("APPEND", "trial of a string", megabyte)
+        value = megabyte * min(70, math.ceil(20 / (time.monotonic() - began)))
         self.assertEqual(gateway("APPEND", "large", value), len(value))
         self.assertTrue(other("GET", "large") == value)
 
