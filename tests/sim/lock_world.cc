@@ -12,6 +12,7 @@
 #include "cluster/decision/team_talk.h"
 #include "tests/random.h"
 #include "tests/sim/lock_history.h"
+#include "tests/sim/messages_story.h"
 #include "tests/sim/small_cluster.h"
 
 namespace cartwheel::sim {
@@ -24,13 +25,20 @@ bool HasWritesOfLog(const cluster::Message& message) {
   return append != nullptr && !std::ranges::all_of(append->entries, &std::string_view::empty);
 }
 
+std::string CommandLine(const std::vector<std::string>& words) {
+  std::string text;
+  for (const std::string& word : words) text += (text.empty() ? "" : " ") + word;
+  return text;
+}
+
 class LockWorld {
  public:
   explicit LockWorld(const WorldOptions& options)
       : random_(options.seed),
         cluster_(random_.Next()),
         reads_(options.seed % 2 == 0),
-        tells_(options.tells_messages) {}
+        tells_(options.tells_messages),
+        told_key_(options.key) {}
 
   WorldResult Run() {
     for (int step = 0; step < kRounds; ++step) {
@@ -77,11 +85,17 @@ class LockWorld {
       result_.story += std::to_string(order_) + ", " + std::to_string(cluster_.now_us() / 1000) +
                        " ms, node " + std::to_string(at) + ": " + text + '\n';
   }
+  void TellArrival(size_t from, size_t to, const cluster::Message& message) {
+    if (!tells_) return;
+    messages_.Note(cluster_.now_us(), from, to, message);
+    const auto lines = messages_.About(told_key_);
+    while (told_messages_ < lines.size()) Tell(to, lines[told_messages_++].second);
+  }
 
   // ---- clients
 
   void Call(size_t at, const std::vector<std::string>& command, OnAnswer on_answer) {
-    Tell(at, command.front() + " ... " + command.back());
+    Tell(at, "call " + std::to_string(result_.operations + 1) + " is " + CommandLine(command));
     open_[++result_.operations] = std::move(on_answer);
     cluster_.Call(at, result_.operations, command);
     TakeAnswers();
@@ -90,6 +104,7 @@ class LockWorld {
   void TakeAnswers() {
     NotePassedOver();
     for (const auto& [call, at, text] : cluster_.TakeAnswers()) {
+      Tell(at, "call " + std::to_string(call) + " gets \"" + text + '"');
       ++(!text.starts_with('-')     ? result_.acknowledged
          : text.starts_with("-UNC") ? result_.uncertain
                                     : result_.failed);
@@ -198,6 +213,7 @@ class LockWorld {
                  random_.Percent(aims_ / 3)) {
         Stall(from, to, Upto(240'000));
       } else {
+        TellArrival(from, to, *message);
         cluster_.Deliver(from, to);
       }
       TakeAnswers();
@@ -275,7 +291,8 @@ class LockWorld {
       cluster_.Move(random_.Below(3));
     if (random_.Percent(10)) late_ = AnyNode();
     for (size_t at = 0; at < kAll; ++at) {
-      if (at != late_ && random_.Percent(70)) cluster_.Adopt(at);
+      if (at != late_ && random_.Percent(70) && cluster_.Adopt(at))
+        Tell(at, "adopts " + cluster_.DescribeOwners());
     }
     TakeAnswers();
   }
@@ -284,6 +301,9 @@ class LockWorld {
   SmallCluster cluster_;
   const bool reads_;  // or decides
   const bool tells_;
+  const std::string told_key_;
+  MessagesStory messages_;
+  size_t told_messages_ = 0;
   const bool moves_ = random_.Percent(50);
   const bool wipes_ = random_.Percent(30);
   // Per cent.

@@ -6,6 +6,7 @@
 #include "cluster/ring/moves.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/memory_engine.h"
+#include "tests/sim/node.h"
 #include "tests/sim/workload.h"
 
 namespace cartwheel::sim {
@@ -158,11 +159,27 @@ void SmallCluster::Move(size_t place) {
   records_.push_back(*std::move(next));
 }
 
-void SmallCluster::Adopt(size_t at) {
-  if (IsPaused(at) || members_[at].epoch == records_.size()) return;
+bool SmallCluster::Adopt(size_t at) {
+  if (IsPaused(at) || members_[at].epoch == records_.size()) return false;
   members_[at].epoch = records_.size();
   driver(at).SetTopology(&records_.back(), NowAt(at));
   EndTurn(at);
+  return true;
+}
+
+std::string SmallCluster::DescribeOwners() const {
+  const auto numbers = [](const auto& nodes) {
+    std::string text;
+    for (const cluster::NodeId node : nodes) text += ' ' + std::to_string(HostOf(node));
+    return text;
+  };
+  const cluster::Topology& latest = records_.back();
+  std::string text = "epoch " + std::to_string(records_.size()) + ": owners" +
+                     numbers(RowOf(latest.owners, partition()));
+  for (const cluster::Move& move : latest.moves) {
+    text += ", step " + std::to_string(static_cast<int>(move.step)) + " to" + numbers(move.to);
+  }
+  return text;
 }
 
 }  // namespace cartwheel::sim

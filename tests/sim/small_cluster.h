@@ -68,7 +68,10 @@ class SmallCluster {
   // The move takes a step if it can. If there is none, the owner in this place begins to leave.
   void Move(size_t place);
   bool IsMoving() const { return !records_.back().moves.empty(); }
-  void Adopt(size_t at);
+  // Gives the node the latest topology. Returns false if it is paused, or has that one already.
+  bool Adopt(size_t at);
+  // Returns the latest topology's epoch, the partition's owners and its move, for people.
+  std::string DescribeOwners() const;
 
  private:
   struct Member {
