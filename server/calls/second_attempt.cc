@@ -63,6 +63,15 @@ bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
          store.vnodes().HasReceivedInTurn(call.PartitionOf(0), *dot);
 }
 
+bool HasSecondAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
+  if (call.options.stamp == cluster::Hlc{} || IsSecondAttempt(call)) return false;
+  return std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
+    cluster::Loaded loaded;
+    const auto record = store.LoadContainer(ref, loaded);
+    return record && (*record)->context.Covers(cluster::RetractionOf(call.options.stamp));
+  });
+}
+
 void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
                         cluster::Replica& store, cluster::Effect& effect) {
   cluster::Loaded loaded;

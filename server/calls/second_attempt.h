@@ -6,6 +6,8 @@
 //     gateway by then, the first attempt counts. The gateway sends it to the other owners and waits
 //     for them as for a write of its own, since an owner that lacks it may have a lease.
 //   - Otherwise the second attempt retracts the first one (cluster/record/retraction.h).
+//   - A coordinator that has the second attempt refuses the first one. That would replace the
+//     second attempt and then be dropped as retracted, which leaves no value.
 //
 // The client does get UNCERTAIN if the first attempt may have been stored and then replaced, if no
 // majority answers, if a decision has last written the key, or if the key's record is damaged.
@@ -29,6 +31,8 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
 // can go on. If it is unclear what became of the first attempt, fails the call with UNCERTAIN.
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store);
 bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store);
+// Whether the call is a first attempt that this replica already knows to be retracted.
+bool HasSecondAttemptCome(const CoordinatedCall& call, cluster::Replica& store);
 // Prepares a copy of the first attempt for the other owners. Fills `effect` with the key's record,
 // and with the first attempt's dot unless a later write has replaced that version.
 void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,

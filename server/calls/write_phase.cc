@@ -18,11 +18,13 @@ namespace cartwheel::server {
 // ---- running
 
 std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
-  if (now.monotonic_us < call.options.until_us || IsPlanted(Mutation::kRunsLateCommands)) {
+  const bool is_late =
+      now.monotonic_us >= call.options.until_us || HasSecondAttemptCome(call, store_);
+  if (!is_late || IsPlanted(Mutation::kRunsLateCommands)) {
     const auto next = parts_.holds.CheckBeforeRun(call, now);
     return next ? next : parts_.terms.CheckBeforeRun(call, now);
   }
-  // The call is too late. It must not run, since its gateway may have told the client of a failure.
+  // The call is too late. It must not run, since its gateway may have answered the client.
   ++parts_.counts.late_commands;
   return call.Fail(ErrorReply(kTooLate));
 }

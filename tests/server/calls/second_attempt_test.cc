@@ -22,7 +22,10 @@ class SecondAttempt : public testing::Test {
     Pass(kCoordinator, hearers);
   }
   void Pass(size_t from, const std::set<size_t>& hearers) {
-    for (const auto& [to, bytes] : nodes_.at(from).TakePeerOutput()) {
+    Deliver(from, nodes_.at(from).TakePeerOutput(), hearers);
+  }
+  void Deliver(size_t from, const auto& output, const std::set<size_t>& hearers) {
+    for (const auto& [to, bytes] : output) {
       const size_t node = static_cast<size_t>(to) - 1;
       if (!hearers.contains(node)) continue;
       for (const cluster::Frame& frame : cluster::FramesOf({bytes})) {
@@ -40,6 +43,17 @@ class SecondAttempt : public testing::Test {
   std::string Replies() {
     nodes_.Advance(500'000);
     return nodes_.at(kGateway).Take("client");
+  }
+  // No time passes for the coordinator, and it hears nothing.
+  std::string ReplyWithoutCoordinator() {
+    std::string reply;
+    for (int step = 0; step < 200 && reply.empty(); ++step) {
+      for (const size_t node : {kGateway, kOther}) nodes_.at(node).Advance(5'000);
+      Pass(kGateway, {kOther});
+      Pass(kOther, {kGateway});
+      reply = nodes_.at(kGateway).Take("client");
+    }
+    return reply;
   }
   std::string AfterHealing(const std::string& read) {
     nodes_.HealAll();
@@ -69,6 +83,20 @@ TEST_P(SecondAttemptRule, RetractsAFirstOneThatOnlyTheCoordinatorHas) {
   EXPECT_EQ(AfterHealing("EXISTS k j"), GetParam() ? "(integer) 2" : "(integer) 0");
 }
 
+// The coordinator's clock stands still here, so its window stays open.
+TEST_F(SecondAttempt, IsNotReplacedByAFirstOneThatComesAfterIt) {
+  nodes_.at(kGateway).Exchange("client", "MSET k new j new\r\n");
+  const auto first_attempt = nodes_.at(kGateway).TakePeerOutput();
+  ASSERT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
+  nodes_.at(kCoordinator).Exchange("reader", "DYN.QUORUM R 2 GET j\r\n");
+  Pass(kCoordinator, {kOther, kGateway});
+  Pass(kOther, {kCoordinator});
+  Pass(kGateway, {kCoordinator});
+  ASSERT_EQ(nodes_.at(kCoordinator).Take("reader"), "$3\r\nnew\r\n");
+  Deliver(kGateway, first_attempt, {kCoordinator});
+  EXPECT_EQ(AfterHealing("MGET k j"), "1) \"new\"\n2) \"new\"");
+}
+
 TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
   RunHeardBy("SET k new", {kOther, kGateway});
   LoseCoordinator();
@@ -81,14 +109,7 @@ TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
 TEST_F(SecondAttempt, PassesAFirstOneThatHasComeToTheOtherOwnerBeforeItsReply) {
   RunHeardBy("MSET k new j new", {kGateway});
   LoseCoordinator();
-  std::string reply;
-  for (int step = 0; step < 100 && reply.empty(); ++step) {
-    for (const size_t node : {kGateway, kOther}) nodes_.at(node).Advance(5'000);
-    Pass(kGateway, {kOther});
-    Pass(kOther, {kGateway});
-    reply = nodes_.at(kGateway).Take("client");
-  }
-  EXPECT_EQ(reply, "+OK\r\n");
+  EXPECT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
   ServerTester& other = nodes_.at(kOther);
   for (const std::string_view key : {"k", "j"}) {
     const auto value = other.server().parts().replica.Read({0, key}, other.now().unix_ms());
