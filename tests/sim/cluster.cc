@@ -21,6 +21,21 @@ constexpr uint64_t kLatePercent = 5;
 constexpr uint64_t kLateUs = 300'000;
 constexpr uint64_t kDuplicateUs = 5'000'000;
 
+bool HasForward(const cluster::Message& message) {
+  const auto* const together = std::get_if<cluster::Together>(&message);
+  if (together == nullptr) return std::holds_alternative<cluster::Forward>(message);
+  for (const cluster::Frame& part : cluster::FramesOf(*together)) {
+    if (HasForward(*cluster::DecodeMessage(part))) return true;
+  }
+  return false;
+}
+
+bool HasForward(const std::string& frame) {
+  cluster::FrameReader reader;
+  return reader.Parse(frame) == cluster::FrameReader::Status::kComplete &&
+         HasForward(*cluster::DecodeMessage(reader.frame()));
+}
+
 std::vector<cluster::Member> Members(size_t nodes) {
   std::vector<cluster::Member> members;
   members.reserve(nodes);
@@ -320,16 +335,30 @@ void Cluster::TakeFrames(Connection& connection, std::string_view bytes) {
     }
     std::string frame(rest.substr(0, reader.consumed()));
     Observe(connection, frame);
-    if (replays_ && random_.Percent(kDuplicatePercent)) {
-      scheduler_.After(static_cast<int64_t>(random_.Below(kDuplicateUs)), Replay{id, frame});
-    }
-    if (replays_ && random_.Percent(kLatePercent)) {
-      scheduler_.After(static_cast<int64_t>(random_.Below(kLateUs)), Replay{id, std::move(frame)});
-      continue;
-    }
+    if (replays_ && Disturb(id, frame)) continue;
     wires_.OnFrame(connection, std::move(frame));
   }
   connection.received.erase(0, taken);
+}
+
+// May repeat the frame, and may hold it back. Returns whether it is held back. Forwarded commands
+// come late and twice too, but keep their order: that of a pipeline rests on it, and TCP gives it.
+bool Cluster::Disturb(ConnectionId id, const std::string& frame) {
+  const auto sometimes = [this](uint64_t percent, uint64_t most_us) {
+    return random_.Percent(percent) ? std::optional(static_cast<int64_t>(random_.Below(most_us)))
+                                    : std::nullopt;
+  };
+  std::optional<int64_t> again_us = sometimes(kDuplicatePercent, kDuplicateUs);
+  std::optional<int64_t> late_us = sometimes(kLatePercent, kLateUs);
+  if (HasForward(frame)) {
+    int64_t& last_us = last_late_forward_us_.try_emplace(id, -1).first->second;
+    if (last_us >= now_us()) late_us = std::max(late_us.value_or(0), last_us - now_us());
+    if (late_us) last_us = now_us() + *late_us;
+    if (late_us && again_us) *again_us += *late_us;
+  }
+  if (again_us) scheduler_.After(*again_us, Replay{id, frame});
+  if (late_us) scheduler_.After(*late_us, Replay{id, frame});
+  return late_us.has_value();
 }
 
 // Whose numbers belong to one connection comes again on that one alone.

@@ -132,6 +132,7 @@ class Cluster {
   void HangUpOnOthers(Host node);
   void ScheduleTurn(Host node);
   void TakeFrames(Connection& connection, std::string_view bytes);
+  bool Disturb(ConnectionId id, const std::string& frame);
   void Observe(const Connection& connection, const std::string& frame);
   void Observe(const Connection& connection, const cluster::Message& message);
   void Perform(size_t client, const Client::Actions& actions);
@@ -148,6 +149,7 @@ class Cluster {
   Network network_;
   PeerWires wires_;
   const bool replays_;
+  std::map<ConnectionId, int64_t> last_late_forward_us_;  // when it arrives
   const bool tells_messages_;
   Workload workload_;
   History history_;
