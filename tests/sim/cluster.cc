@@ -30,12 +30,6 @@ bool HasForward(const cluster::Message& message) {
   return false;
 }
 
-bool HasForward(const std::string& frame) {
-  cluster::FrameReader reader;
-  return reader.Parse(frame) == cluster::FrameReader::Status::kComplete &&
-         HasForward(*cluster::DecodeMessage(reader.frame()));
-}
-
 std::vector<cluster::Member> Members(size_t nodes) {
   std::vector<cluster::Member> members;
   members.reserve(nodes);
@@ -320,8 +314,9 @@ void Cluster::TakeFrames(Connection& connection, std::string_view bytes) {
     cluster::FrameReader reader;
     const auto status = reader.Parse(rest);
     if (status == cluster::FrameReader::Status::kIncomplete) break;
+    cluster::Message message;
     const bool good = status == cluster::FrameReader::Status::kComplete &&
-                      cluster::DecodeMessage(reader.frame()).has_value();
+                      cluster::DecodeMessage(reader.frame(), message).has_value();
     if (!good) {
       return Fail(
           "nodes send messages that can be read",
@@ -334,8 +329,8 @@ void Cluster::TakeFrames(Connection& connection, std::string_view bytes) {
       continue;
     }
     std::string frame(rest.substr(0, reader.consumed()));
-    Observe(connection, frame);
-    if (replays_ && Disturb(id, frame)) continue;
+    Observe(connection, message);
+    if (replays_ && Disturb(id, frame, message)) continue;
     wires_.OnFrame(connection, std::move(frame));
   }
   connection.received.erase(0, taken);
@@ -343,14 +338,14 @@ void Cluster::TakeFrames(Connection& connection, std::string_view bytes) {
 
 // May repeat the frame, and may hold it back. Returns whether it is held back. Forwarded commands
 // come late and twice too, but keep their order: that of a pipeline rests on it, and TCP gives it.
-bool Cluster::Disturb(ConnectionId id, const std::string& frame) {
+bool Cluster::Disturb(ConnectionId id, const std::string& frame, const cluster::Message& message) {
   const auto sometimes = [this](uint64_t percent, uint64_t most_us) {
     return random_.Percent(percent) ? std::optional(static_cast<int64_t>(random_.Below(most_us)))
                                     : std::nullopt;
   };
   std::optional<int64_t> again_us = sometimes(kDuplicatePercent, kDuplicateUs);
   std::optional<int64_t> late_us = sometimes(kLatePercent, kLateUs);
-  if (HasForward(frame)) {
+  if (HasForward(message)) {
     int64_t& last_us = last_late_forward_us_.try_emplace(id, -1).first->second;
     if (last_us >= now_us()) late_us = std::max(late_us.value_or(0), last_us - now_us());
     if (late_us) last_us = now_us() + *late_us;
@@ -367,12 +362,6 @@ void Cluster::Handle(const Replay& event) {
   if (connection == nullptr || connection->closed_by) return;
   if (!MayRun(connection->acceptor, event)) return;
   wires_.OnFrame(*connection, event.frame);
-}
-
-void Cluster::Observe(const Connection& connection, const std::string& frame) {
-  cluster::FrameReader reader;
-  if (reader.Parse(frame) != cluster::FrameReader::Status::kComplete) return;
-  Observe(connection, *cluster::DecodeMessage(reader.frame()));
 }
 
 void Cluster::Observe(const Connection& connection, const cluster::Message& message) {

@@ -132,8 +132,7 @@ class Cluster {
   void HangUpOnOthers(Host node);
   void ScheduleTurn(Host node);
   void TakeFrames(Connection& connection, std::string_view bytes);
-  bool Disturb(ConnectionId id, const std::string& frame);
-  void Observe(const Connection& connection, const std::string& frame);
+  bool Disturb(ConnectionId id, const std::string& frame, const cluster::Message& message);
   void Observe(const Connection& connection, const cluster::Message& message);
   void Perform(size_t client, const Client::Actions& actions);
   // What WAIT has told a client, beside what the owners hold now.
