@@ -7,19 +7,17 @@
 namespace cartwheel::server::second_attempt_test {
 namespace {
 
-constexpr size_t kCoordinator = 0;
-constexpr size_t kOther = 1;
-constexpr size_t kGateway = 2;
-
 class SecondAttempt : public testing::Test {
  protected:
-  SecondAttempt() { nodes_.Run(kGateway, "MSET k old j old"); }
+  explicit SecondAttempt(size_t nodes = 3) : nodes_(nodes) {
+    nodes_.Run(gateway_, "MSET k old j old");
+  }
 
   // The coordinator runs the commands, and only these nodes hear of it.
   void RunHeardBy(const std::string& commands, const std::set<size_t>& hearers) {
-    nodes_.at(kGateway).Exchange("client", commands + "\r\n");
-    Pass(kGateway, {kCoordinator});
-    Pass(kCoordinator, hearers);
+    nodes_.at(gateway_).Exchange("client", commands + "\r\n");
+    Pass(gateway_, {coordinator_});
+    Pass(coordinator_, hearers);
   }
   void Pass(size_t from, const std::set<size_t>& hearers) {
     Deliver(from, nodes_.at(from).TakePeerOutput(), hearers);
@@ -36,32 +34,36 @@ class SecondAttempt : public testing::Test {
     }
   }
   void LoseCoordinator() {
-    nodes_.Freeze(kCoordinator);
-    nodes_.CutOff(kCoordinator);
-    nodes_.Thaw(kCoordinator);
+    nodes_.Freeze(coordinator_);
+    nodes_.CutOff(coordinator_);
+    nodes_.Thaw(coordinator_);
   }
   std::string Replies() {
     nodes_.Advance(500'000);
-    return nodes_.at(kGateway).Take("client");
+    return nodes_.at(gateway_).Take("client");
   }
   // No time passes for the coordinator, and it hears nothing.
   std::string ReplyWithoutCoordinator() {
     std::string reply;
     for (int step = 0; step < 200 && reply.empty(); ++step) {
-      for (const size_t node : {kGateway, kOther}) nodes_.at(node).Advance(5'000);
-      Pass(kGateway, {kOther});
-      Pass(kOther, {kGateway});
-      reply = nodes_.at(kGateway).Take("client");
+      for (const size_t node : {gateway_, other_}) nodes_.at(node).Advance(5'000);
+      Pass(gateway_, {other_});
+      Pass(other_, {gateway_});
+      reply = nodes_.at(gateway_).Take("client");
     }
     return reply;
   }
   std::string AfterHealing(const std::string& read) {
     nodes_.HealAll();
     nodes_.Advance(2'000'000);
-    return nodes_.Run(kCoordinator, "DYN.QUORUM R 3 " + read);
+    return nodes_.Run(coordinator_, "DYN.QUORUM R 3 " + read);
   }
 
-  ClusterTester nodes_{3};
+  ClusterTester nodes_;
+  // The owners of k.
+  const size_t coordinator_ = nodes_.NodesFor("k")[0];
+  const size_t other_ = nodes_.NodesFor("k")[1];
+  const size_t gateway_ = nodes_.NodesFor("k")[2];
 };
 
 TEST_F(SecondAttempt, MakesTheSetsOfAPipelineInTheirOrder) {
@@ -79,38 +81,45 @@ TEST_P(SecondAttemptRule, RetractsAFirstOneThatOnlyTheCoordinatorHas) {
   RunHeardBy("MSET k new j new", {});
   LoseCoordinator();
   EXPECT_EQ(Replies(), "+OK\r\n");
-  EXPECT_EQ(nodes_.Run(kOther, "DEL k j"), "(integer) 2");
+  EXPECT_EQ(nodes_.Run(other_, "DEL k j"), "(integer) 2");
   EXPECT_EQ(AfterHealing("EXISTS k j"), GetParam() ? "(integer) 2" : "(integer) 0");
 }
 
+class SecondAttemptAtAnySize : public SecondAttempt, public testing::WithParamInterface<size_t> {
+ protected:
+  SecondAttemptAtAnySize() : SecondAttempt(GetParam()) {}
+};
+INSTANTIATE_TEST_SUITE_P(Nodes, SecondAttemptAtAnySize, testing::Values(3, 5));
+
 // The coordinator's clock stands still here, so its window stays open.
-TEST_F(SecondAttempt, IsNotReplacedByAFirstOneThatComesAfterIt) {
-  nodes_.at(kGateway).Exchange("client", "MSET k new j new\r\n");
-  const auto first_attempt = nodes_.at(kGateway).TakePeerOutput();
+TEST_P(SecondAttemptAtAnySize, IsNotReplacedByAFirstOneThatComesAfterIt) {
+  nodes_.Run(gateway_, "MSET {k}i old {k}j old");
+  nodes_.at(gateway_).Exchange("client", "MSET {k}i new {k}j new\r\n");
+  const auto first_attempt = nodes_.at(gateway_).TakePeerOutput();
   ASSERT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
-  nodes_.at(kCoordinator).Exchange("reader", "DYN.QUORUM R 2 GET j\r\n");
-  Pass(kCoordinator, {kOther, kGateway});
-  Pass(kOther, {kCoordinator});
-  Pass(kGateway, {kCoordinator});
-  ASSERT_EQ(nodes_.at(kCoordinator).Take("reader"), "$3\r\nnew\r\n");
-  Deliver(kGateway, first_attempt, {kCoordinator});
-  EXPECT_EQ(AfterHealing("MGET k j"), "1) \"new\"\n2) \"new\"");
+  nodes_.at(coordinator_).Exchange("reader", "DYN.QUORUM R 2 GET {k}j\r\n");
+  Pass(coordinator_, {other_, gateway_});
+  Pass(other_, {coordinator_});
+  Pass(gateway_, {coordinator_});
+  ASSERT_EQ(nodes_.at(coordinator_).Take("reader"), "$3\r\nnew\r\n");
+  Deliver(gateway_, first_attempt, {coordinator_});
+  EXPECT_EQ(AfterHealing("MGET {k}i {k}j"), "1) \"new\"\n2) \"new\"");
 }
 
 TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
-  RunHeardBy("SET k new", {kOther, kGateway});
+  RunHeardBy("SET k new", {other_, gateway_});
   LoseCoordinator();
-  EXPECT_EQ(nodes_.Run(kOther, "DEL k"), "(integer) 1");
+  EXPECT_EQ(nodes_.Run(other_, "DEL k"), "(integer) 1");
   EXPECT_EQ(Replies(), "+OK\r\n");
   EXPECT_EQ(AfterHealing("GET k"), "(nil)");
 }
 
 // The other owner may have a lease from the lost coordinator.
 TEST_F(SecondAttempt, PassesAFirstOneThatHasComeToTheOtherOwnerBeforeItsReply) {
-  RunHeardBy("MSET k new j new", {kGateway});
+  RunHeardBy("MSET k new j new", {gateway_});
   LoseCoordinator();
   EXPECT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
-  ServerTester& other = nodes_.at(kOther);
+  ServerTester& other = nodes_.at(other_);
   for (const std::string_view key : {"k", "j"}) {
     const auto value = other.server().parts().replica.Read({0, key}, other.now().unix_ms());
     EXPECT_EQ(value.value().value().bytes, "new");
@@ -118,20 +127,20 @@ TEST_F(SecondAttempt, PassesAFirstOneThatHasComeToTheOtherOwnerBeforeItsReply) {
 }
 
 TEST_F(SecondAttempt, SaysOkOnlyOfAValueThatLastsIfTheGatewayHasFailedToStoreIt) {
-  nodes_.at(kGateway).Exchange("client", "SET k new\r\n");
-  Pass(kGateway, {kCoordinator});
-  nodes_.at(kGateway).engine().FailCommits(storage::Error::Kind::kNoSpace);
-  Pass(kCoordinator, {kGateway});
+  nodes_.at(gateway_).Exchange("client", "SET k new\r\n");
+  Pass(gateway_, {coordinator_});
+  nodes_.at(gateway_).engine().FailCommits(storage::Error::Kind::kNoSpace);
+  Pass(coordinator_, {gateway_});
   LoseCoordinator();
   const std::string reply = Replies();
   EXPECT_THAT(reply, testing::AnyOf("+OK\r\n", testing::StartsWith("-UNCERTAIN")));
-  EXPECT_EQ(nodes_.Run(kOther, "GET k"), reply == "+OK\r\n" ? "\"new\"" : "\"old\"");
+  EXPECT_EQ(nodes_.Run(other_, "GET k"), reply == "+OK\r\n" ? "\"new\"" : "\"old\"");
 }
 
 TEST_F(SecondAttempt, IsUncertainIfAnotherOwnerMayHaveReplacedTheFirstOne) {
-  RunHeardBy("SET k new", {kOther});
-  nodes_.at(kCoordinator).Exchange("deleter", "DEL k\r\n");
-  Pass(kCoordinator, {kOther});
+  RunHeardBy("SET k new", {other_});
+  nodes_.at(coordinator_).Exchange("deleter", "DEL k\r\n");
+  Pass(coordinator_, {other_});
   LoseCoordinator();
   EXPECT_THAT(Replies(), testing::StartsWith("-UNCERTAIN"));
   EXPECT_EQ(AfterHealing("GET k"), "(nil)");
