@@ -337,7 +337,7 @@ void Cluster::TakeFrames(Connection& connection, std::string_view bytes) {
 }
 
 // May repeat the frame, and may hold it back. Returns whether it is held back. Forwarded commands
-// come late and twice too, but keep their order: that of a pipeline rests on it, and TCP gives it.
+// also come late and twice, but keep their order, as over TCP. A pipeline's order depends on that.
 bool Cluster::Disturb(ConnectionId id, const std::string& frame, const cluster::Message& message) {
   const auto sometimes = [this](uint64_t percent, uint64_t most_us) {
     return random_.Percent(percent) ? std::optional(static_cast<int64_t>(random_.Below(most_us)))
