@@ -72,7 +72,8 @@ worker = Process.spawn(*command, out: File::NULL)
 
 step 'worker/perform' do
   performed?('first', *(1..199).map { |i| "bulk #{i}" })
-  equal [notes.uniq.size, notes.include?('bulk 200')], [notes.size, false]
+  written = notes # read once, as the scheduled job may add its note at any time
+  equal [written.uniq.size, written.include?('bulk 200')], [written.size, false]
   eventually { queue.size.zero? }
 end
 
