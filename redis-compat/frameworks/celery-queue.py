@@ -11,7 +11,7 @@ import time
 sys.path.insert(0, os.environ["COMPAT_LIB"])
 from celery import Celery
 from redis import Redis
-from steps import HOST, PORT, done, equal, step
+from steps import HOST, PORT, done, equal, equal_after_lag, step
 
 URL = f"redis://{HOST}:{PORT}/11"
 app = Celery("compat", broker=URL, backend=URL)
@@ -56,7 +56,7 @@ def _():
     note.apply_async(["to another queue"], queue="other")
     equal(redis.llen("other"), 1)
     with app.connection_for_write() as connection:
-        equal(connection.default_channel.queue_purge("other"), 1)
+        equal_after_lag(lambda: connection.default_channel.queue_purge("other"), 1)
 
 
 worker = subprocess.Popen([sys.executable, "-P", __file__, "worker"], stdout=subprocess.DEVNULL)
@@ -72,7 +72,7 @@ def _():
 @step("worker/acknowledge")
 def _():
     eventually(lambda: redis.hlen("unacked") == 0)
-    equal((redis.llen("celery"), redis.zcard("unacked_index")), (0, 0))
+    equal_after_lag(lambda: (redis.llen("celery"), redis.zcard("unacked_index")), (0, 0))
 
 
 @step("worker/countdown")
@@ -112,9 +112,9 @@ def _():
     note.delay("taken")
     with app.connection_for_read() as connection:
         message = connection.SimpleQueue("celery").get(timeout=5)
-        equal((redis.llen("celery"), redis.hlen("unacked")), (0, 1))
+        equal_after_lag(lambda: (redis.llen("celery"), redis.hlen("unacked")), (0, 1))
         message.requeue()
-        equal((redis.llen("celery"), redis.hlen("unacked")), (1, 0))
+        equal_after_lag(lambda: (redis.llen("celery"), redis.hlen("unacked")), (1, 0))
         connection.SimpleQueue("celery").get(timeout=5)
     eventually(lambda: redis.llen("celery") == 1)
 

@@ -70,7 +70,7 @@ function steps(string $driver): void
         equal($job->payload()['data'], ['to' => 'Ada', 'text' => "caf\u{e9}"]);
         equal($third->size(), 1);
         $job->delete();
-        equal($third->size(), 0);
+        equal_after_lag(fn () => $third->size(), 0);
     });
 
     step("queue/$driver-order", function () use ($queue, $second, $third) {
@@ -105,6 +105,7 @@ function steps(string $driver): void
         });
         equal($job->payload()['data'], 'later');
         $job->delete();
+        equal_after_lag(fn () => $queue->size(), 1);
         equal($queue->clear('default'), 1);
         equal($queue->size(), 0);
     });
@@ -118,7 +119,7 @@ function steps(string $driver): void
         });
         equal($job->attempts(), 2);
         $job->delete();
-        equal($queue->size(), 0);
+        equal_after_lag(fn () => $queue->size(), 0);
     });
 
     step("queue/$driver-each-once", function () use ($driver, $queues) {

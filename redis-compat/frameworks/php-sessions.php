@@ -119,7 +119,7 @@ if ($locking) {
         eventually(fn () => $r->exists('PHP:zoe_LOCK') === 1);
         equal(request('zoe', fn () => $_SESSION), ['basket' => 'milk']);
         finish($first);
-        equal($r->exists('PHP:zoe_LOCK'), 0);
+        equal_after_lag(fn () => $r->exists('PHP:zoe_LOCK'), 0);
     });
 
     // As after lock_expire: the session belongs to another request, which must keep it.

@@ -18,6 +18,7 @@ define('HOST', getenv('COMPAT_HOST'));
 define('PORT', (int) getenv('COMPAT_PORT'));
 define('AUTH_PORT', (int) getenv('COMPAT_AUTH_PORT'));
 define('PASSWORD', getenv('COMPAT_PASSWORD'));
+define('MAX_LAG_S', (int) getenv('COMPAT_MAX_LAG_S'));
 define('ALL_BYTES', implode('', array_map('chr', range(0, 255))));
 
 /** Three addresses for plain clients: the first three nodes of a cluster, or three times the only one. */
@@ -58,6 +59,16 @@ function equal($got, $expected): void
         throw new Exception('got ' . substr(var_export($got, true), 0, 120)
             . ', expected ' . substr(var_export($expected, true), 0, 120));
     }
+}
+
+/** Checks another connection's write. Only outside the home region does it read more than once. */
+function equal_after_lag(callable $read, $expected): void
+{
+    $deadline = microtime(true) + MAX_LAG_S;
+    while (($got = $read()) !== $expected && microtime(true) < $deadline) {
+        usleep(10000);
+    }
+    equal($got, $expected);
 }
 
 /** The call must throw that type of exception with that text. */

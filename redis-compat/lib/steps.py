@@ -1,12 +1,14 @@
 """Reports steps to redis-compat/run, which describes the lines."""
 
 import os
+import time
 
 CLIENT = os.environ["COMPAT_CLIENT"]
 HOST = os.environ["COMPAT_HOST"]
 PORT = int(os.environ["COMPAT_PORT"])
 AUTH_PORT = int(os.environ["COMPAT_AUTH_PORT"])
 PASSWORD = os.environ["COMPAT_PASSWORD"]
+MAX_LAG_S = int(os.environ.get("COMPAT_MAX_LAG_S", 0))
 ALL_BYTES = bytes(range(256))
 
 
@@ -33,6 +35,14 @@ def skip(name, why):
 def equal(got, expected):
     if got != expected:
         raise AssertionError(f"got {got!r:.120}, expected {expected!r:.120}")
+
+
+def equal_after_lag(read, expected):
+    """Checks another connection's write. Only outside the home region does it read more than once."""
+    deadline = time.monotonic() + MAX_LAG_S
+    while (got := read()) != expected and time.monotonic() < deadline:
+        time.sleep(0.01)
+    equal(got, expected)
 
 
 def raises(kind, text, function):
