@@ -43,7 +43,7 @@ namespace cartwheel::cluster {
 
 // What a member has last reported about itself in its MemberNews, and how it is linked.
 struct MemberState {
-  bool linked = false;  // the epoch of the topology that the member has adopted
+  bool linked = false;  // whether it is this node, or has a link to this node and has sent its news
   uint64_t epoch = 0;   // of the topology that the member has adopted
   bool drained = false;
   std::vector<Partition> arrived;  // as MemberNews::arrived; ascending
