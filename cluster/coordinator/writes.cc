@@ -23,6 +23,17 @@ bool HasGoneOwner(const Ring& ring, Partition partition) {
                              [&ring](NodeId node) { return ring.IsGone(node); });
 }
 
+// Merges a write's own copy into the store again, before a new hint or a quorum relies on it. A
+// node that is no owner drops a record when its last hint for it is delivered, which may have
+// happened already. Even if a record is here, an earlier write may have put it back without this
+// write.
+void RestoreCopy(Replica& store, const KeyRef& ref, std::string_view encoded, const DotList& dots,
+                 Time now) {
+  Container copy;
+  if (!TakeFromMessage(encoded, copy)) return;
+  std::ignore = store.merger().MergeCopy(ref, copy, dots, now.unix_ms, Cause::kMove);
+}
+
 }  // namespace
 
 Writes::Writes(const NodeContext& context, const Parts& parts, const WriteQuorum::Options& options)
@@ -518,16 +529,8 @@ void Writes::Owe(NodeId owner, const Request& request, Time now) {
   if (request.dots.empty()) return;
   turn_.NoteUncommitted();
   repair_.delivery().Wake(now.monotonic_us);
-  // A node that is no owner drops a record when its last hint for it is delivered, which may have
-  // happened already. Even if a record is here, an earlier write may have put it back without this
-  // write. So the write's own copy is merged in again before a new hint refers to the record.
-  if (!ring_.Owns(self_, request.partition) && !request.is_logged) {
-    Container copy;
-    std::string_view encoded = request.copy;
-    if (TakeFromMessage(encoded, copy))
-      std::ignore =
-          store_.merger().MergeCopy(request.ref(), copy, request.dots, now.unix_ms, Cause::kMove);
-  }
+  if (!ring_.Owns(self_, request.partition) && !request.is_logged)
+    RestoreCopy(store_, request.ref(), request.copy, request.dots, now);
   if (ring_.Owns(owner, request.partition)) {
     AddHint(owner, request, now);
     return;
@@ -611,6 +614,12 @@ void Writes::Restart(Request& request, Time now) {
   if (quorum.outcome()) return;
   if (!status_.in_cluster) return GiveUp(request);
   ++statistics_.restarted;
+  // A stand-in that has become an owner counts its own copy as an owner's.
+  const bool was_stand_in = quorum.local_hint_for() != kNoNode;
+  if (was_stand_in && ring_.Owns(self_, request.partition) && !request.is_logged) {
+    turn_.NoteUncommitted();
+    RestoreCopy(store_, request.ref(), request.copy, request.dots, now);
+  }
   request.BeginAttempt(ring_.EpochOf(request.partition));
   quorum.Restart(self_, CandidatesFor(request.partition, quorum.levels(), request.deletes),
                  now.monotonic_us);

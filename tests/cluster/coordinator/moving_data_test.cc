@@ -94,6 +94,23 @@ TEST_F(MovingData, WhoLeavesStandsInForNobodyAnyMore) {
   EXPECT_TRUE(machines_[kB].store->hints().waiting().empty());
 }
 
+TEST_F(MovingData, AStandInThatBecomesAnOwnerHoldsTheWriteThatItCounts) {
+  passes_over = [](const Message& message) { return std::holds_alternative<Fetch>(message); };
+  SetRing(State::kPrepare, {kA, kX});  // so they refuse the write, and it waits
+  const auto id = BeginWrite(kB, 1, "v", {.pw = 2});
+  ASSERT_TRUE(id);
+  Settle();
+  Run(20'000);
+  ASSERT_FALSE(OutcomeOf(*id));
+  ASSERT_EQ(ValueAt(kY, 1), "v");
+  ASSERT_FALSE(HasRecord(kB, 1)) << "its hint for Y is delivered";
+  SetRing(State::kPrepare, {kB, kY});
+  Settle();
+  ASSERT_TRUE(OutcomeOf(*id));
+  EXPECT_EQ(OutcomeOf(*id)->kind, Kind::kAcknowledged);
+  EXPECT_EQ(ValueAt(kB, 1), "v");
+}
+
 TEST_F(MovingData, TheSecondSourceSendsOnlyWhatTheFirstDidNotHave) {
   Fill();
   SetRing(State::kPrepare);
