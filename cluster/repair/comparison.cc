@@ -109,7 +109,7 @@ std::optional<Comparison::End> Comparison::On(const TreeReply& message, bool is_
 
 std::optional<Comparison::End> Comparison::OnBranches(const MerkleTree& tree,
                                                       const TreeReply& message, int64_t now_us) {
-  peer_actor_ = message.actor;
+  terms_.reported.KeepIfOf(message.actor);
   if (message.digests.empty()) return End::kEqual;
   // The other owner has found the root hashes different, and keeps its tombstones until it is told
   // that the comparison has ended. TellEnd tells it so in every step after kRoot.
@@ -219,7 +219,9 @@ std::optional<Comparison::End> Comparison::On(const Swapped& message, Time now) 
   std::optional<CopyMerger::Gone> gone;
   if (of_refill()) gone = CopyMerger::Gone::kIsRestored;
   if (terms_.peer_rebuilds || peer_is_behind_) gone = CopyMerger::Gone::kWasRemoved;
+  terms_.reported.BeforeSwap(context_->ReceivedOf(partition()));
   const auto joined = context_->Join(peer(), gone, message.items, now.unix_ms);
+  terms_.reported.AfterSwap(context_->ReceivedOf(partition()));
   if (joined.refusal != Refusal::kNone) return End::kFailed;
   // If the join has found a version that is live at the other owner but removed here, the same keys
   // are swapped once more. The second swap brings that owner the tombstone that the join has left
@@ -245,10 +247,6 @@ std::optional<Comparison::End> Comparison::OnTime(int64_t now_us) {
   if (step_ != Step::kConfirm) return End::kFailed;
   AskForLeaves(Step::kLeavesAgain, now_us);
   return std::nullopt;
-}
-
-std::optional<OwnerWord> Comparison::ConfirmedWord() const {
-  return terms_.word && terms_.word->actor == peer_actor_ ? terms_.word : std::nullopt;
 }
 
 void Comparison::TellEnd(End end) const {

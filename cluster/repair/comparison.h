@@ -25,9 +25,9 @@ class Comparison {
 
   struct Terms {
     ComparedPair pair;
-    bool of_refill = false;           // the comparison is part of a rebuild of this replica
-    bool peer_rebuilds = false;       // the other owner's replica rebuilds too
-    std::optional<OwnerWord> word{};  // the other owner's report, from RepairSchedule::NewsOf
+    bool of_refill = false;      // the comparison is part of a rebuild of this replica
+    bool peer_rebuilds = false;  // the other owner's replica rebuilds too
+    ReportedDots reported{};     // the other owner's report, from RepairSchedule::NewsOf
   };
   // Sends the root hash of the partition's Merkle tree to the other owner. The tree must already be
   // built. `context` must outlive this object.
@@ -51,8 +51,8 @@ class Comparison {
   // Whether the two replicas are equal after the comparison has ended with `end`.
   bool IsEqual(End end) const { return (end == End::kEqual || end == End::kMadeEqual) && equal_; }
   // Returns the other owner's report from the Terms. If the replicas end up equal, its dots count
-  // as received here. Returns nullopt if there is no report, or that owner has another actor now.
-  std::optional<OwnerWord> ConfirmedWord() const;
+  // as received here.
+  const ReportedDots& reported() const { return terms_.reported; }
   void TellEnd(End end) const;
 
  private:
@@ -73,10 +73,9 @@ class Comparison {
   Terms terms_;
   RequestId id_;
   uint64_t epoch_;
-  ActorId actor_;         // this node's actor when the comparison began
-  ActorId peer_actor_{};  // the other owner's actor, from its first answer
-  bool peer_is_behind_;   // the other owner was behind the horizon when the comparison began
-  bool equal_ = true;     // false once a swap may have left a record different at the two owners
+  ActorId actor_;        // this node's actor when the comparison began
+  bool peer_is_behind_;  // the other owner was behind the horizon when the comparison began
+  bool equal_ = true;    // false once a swap may have left a record different at the two owners
   Step step_ = Step::kRoot;
   int64_t deadline_us_ = 0;
   // `leaves_` is the number of leaves of the smaller of the two trees. `branches_` and `differing_`

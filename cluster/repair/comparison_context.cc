@@ -34,6 +34,12 @@ void ComparisonContext::Close(Partition partition) {
   store.records().KeepDeletions(partition, --open_[partition] > 0);
 }
 
+bool ComparisonContext::JoinReceived(Partition partition, const ReportedDots& reported) {
+  const ReceivedDots* const dots = reported.Confirmed(ReceivedOf(partition));
+  if (dots != nullptr) store.vnodes().JoinReceived(partition, *dots);
+  return dots != nullptr;
+}
+
 ComparisonContext::Joined ComparisonContext::Join(NodeId from, std::optional<CopyMerger::Gone> gone,
                                                   const std::vector<Fetched::Item>& items,
                                                   int64_t now_ms) {

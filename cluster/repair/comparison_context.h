@@ -12,6 +12,7 @@
 #include "cluster/base/eviction_policy.h"
 #include "cluster/base/node_id.h"
 #include "cluster/members/peers.h"
+#include "cluster/repair/reported_dots.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
@@ -111,6 +112,12 @@ class ComparisonContext {
   void Open(Partition partition);
   void Close(Partition partition);
   bool IsOpen(Partition partition) const { return open_[partition] > 0; }
+
+  const ReceivedDots& ReceivedOf(Partition partition) const {
+    return store.vnodes().Of(partition).received;
+  }
+  // Counts the reported dots as received here, if they are confirmed. Returns whether it did.
+  bool JoinReceived(Partition partition, const ReportedDots& reported);
 
   struct Joined {
     Refusal refusal = Refusal::kNone;

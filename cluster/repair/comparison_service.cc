@@ -84,10 +84,11 @@ void ComparisonService::On(NodeId from, const AskTree& message, Time now) {
 // the comparison is over, and the dots that the asker has reported count as received here.
 void ComparisonService::Begin(NodeId from, const AskTree& message, bool is_same, int64_t now_us) {
   const ComparedPair pair{message.partition, from};
-  std::optional<OwnerWord> word = IsOfRefill(message.id) ? std::nullopt : schedule_.NewsOf(pair);
+  ReportedDots reported(IsOfRefill(message.id) ? std::nullopt : schedule_.NewsOf(pair),
+                        context_.ReceivedOf(message.partition));
+  reported.KeepIfOf(message.actor);
   if (is_same) {
-    if (word && word->actor == message.actor)
-      context_.store.vnodes().JoinReceived(message.partition, word->received);
+    context_.JoinReceived(message.partition, reported);
     return;
   }
   if (!opened_.contains(pair)) context_.Open(message.partition);
@@ -95,9 +96,8 @@ void ComparisonService::Begin(NodeId from, const AskTree& message, bool is_same,
   opened_[pair] = {.id = message.id,
                    .until_us = until_us,
                    .epoch = message.epoch,
-                   .peer_actor = message.actor,
                    .peer_is_behind = context_.collector.IsBehindHorizon(message.partition, from),
-                   .word = std::move(word)};
+                   .reported = std::move(reported)};
   context_.Wake(until_us);
 }
 
@@ -131,7 +131,9 @@ void ComparisonService::On(NodeId from, const Swap& message, Time now) {
     const auto gone = IsOfRefill(message.id) || opened->peer_is_behind
                           ? std::optional(CopyMerger::Gone::kWasRemoved)
                           : std::nullopt;
+    opened->reported.BeforeSwap(context_.ReceivedOf(partition));
     const auto joined = context_.Join(from, gone, message.items, now.unix_ms);
+    opened->reported.AfterSwap(context_.ReceivedOf(partition));
     reply.refusal = joined.refusal;
     opened->equal = opened->equal && joined.equal;
   }
@@ -148,10 +150,9 @@ void ComparisonService::End(NodeId from, const AskKeys& message) {
   const Partition partition = message.partition;
   const Opened* const opened = Find(from, partition, message.id);
   if (opened == nullptr) return;
-  const bool joins = message.equal && opened->equal && opened->word &&
-                     opened->word->actor == opened->peer_actor &&
+  const bool joins = message.equal && opened->equal &&
                      MayAnswer(from, partition, message.epoch, message.id) == Refusal::kNone;
-  if (joins) context_.store.vnodes().JoinReceived(partition, opened->word->received);
+  if (joins) context_.JoinReceived(partition, opened->reported);
   opened_.erase({partition, from});
   context_.Close(partition);
 }

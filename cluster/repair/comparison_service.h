@@ -49,10 +49,9 @@ class ComparisonService {
     RequestId id{};
     int64_t until_us = 0;
     uint64_t epoch = 0;
-    ActorId peer_actor{};
     bool peer_is_behind = false;  // the other owner was behind the horizon at the beginning
     bool equal = true;            // false once a record may have stayed different at the two owners
-    std::optional<OwnerWord> word{};
+    ReportedDots reported{};
   };
 
   Refusal MayAnswer(NodeId from, Partition partition, uint64_t epoch, RequestId id) const;

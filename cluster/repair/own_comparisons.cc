@@ -9,7 +9,8 @@ namespace cartwheel::cluster {
 // ---- beginning
 
 void OwnComparisons::Begin(const ComparedPair& pair, int64_t now_us) {
-  Start({.pair = pair, .word = schedule_.NewsOf(pair)}, now_us);
+  Start({.pair = pair, .reported = {schedule_.NewsOf(pair), context_.ReceivedOf(pair.first)}},
+        now_us);
 }
 
 void OwnComparisons::Start(Comparison::Terms terms, int64_t now_us) {
@@ -131,7 +132,7 @@ void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, in
     schedule_.RetryAt(pair, now_us + (end == End::kNotYet ? options.busy_us : options.retry_us));
   }
   if (comparison.IsEqual(*end))
-    ended_.push_back({pair, comparison.of_refill(), comparison.ConfirmedWord()});
+    ended_.push_back({pair, comparison.of_refill(), comparison.reported()});
   context_.totals.compared += agrees ? 1 : 0;
   context_.totals.differed += end == End::kMadeEqual ? 1 : 0;
   context_.totals.failed += end == End::kFailed ? 1 : 0;
@@ -176,9 +177,8 @@ bool OwnComparisons::JoinReceived() {
   bool changed = false;
   for (const Ended& ended : std::exchange(kept_, {})) {
     if (ended.of_refill) compared_.push_back(ended.pair);
-    if (!ended.word || !context_.store.IsComplete(ended.pair.first)) continue;
-    context_.store.vnodes().JoinReceived(ended.pair.first, ended.word->received);
-    changed = true;
+    if (!context_.store.IsComplete(ended.pair.first)) continue;
+    changed = context_.JoinReceived(ended.pair.first, ended.reported) || changed;
   }
   return changed;
 }

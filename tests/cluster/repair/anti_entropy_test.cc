@@ -4,11 +4,14 @@
 
 #include <functional>
 #include <string>
+#include <tuple>
+#include <utility>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "cluster/record/owned_container.h"
+#include "cluster/record/shown_dots.h"
 #include "tests/cluster/coordinator/moving_nodes.h"
 #include "tests/random.h"
 
@@ -123,6 +126,50 @@ TEST_F(AntiEntropyTest, OwnersThatAreEqualSaySo) {
   EXPECT_EQ(Sum(&AntiEntropy::Totals::changed), 0U);
   EXPECT_EQ(Sum(&AntiEntropy::Totals::bytes), 0U) << "roots alone";
   EXPECT_EQ(machines_[kA].node->repair().anti_entropy().schedule().asked_for(), 0U);
+}
+
+// Y has missed a write and its deletion. The write comes after its key was found equal.
+class LateValue : public AntiEntropyTest {
+ protected:
+  void ExpectDeletedWhenComparedBy(size_t asker) {
+    const std::string key = Key(1);
+    for (const size_t other : {kA, kB, kX}) Cut(kY, other);
+    Write(kA, 1, "v");
+    const OwnedContainer late(**machines_[kA].store->ReadContainer({0, key}));
+    Write(kA, 1, "");
+    Write(kX, 2, "so that the trees differ");
+    Run(kSecondUs);
+    for (Machine& machine : machines_) machine.store->hints().Clear();
+    Mend(kY, kA);
+    Run(kSecondUs);
+    bool has_come = false;
+    passes_over = [&](const Message& message) {
+      if (std::holds_alternative<Swap>(message) && !std::exchange(has_come, true)) {
+        std::ignore = machines_[kY].store->merger().MergeCopy(
+            {0, key}, late.get(), DotsOfVersions(late.get()), now().unix_ms, Cause::kRepair);
+      }
+      return false;
+    };
+    machines_[asker].node->repair().anti_entropy().schedule().CompareNow(Moving(),
+                                                                         now().monotonic_us);
+    const auto has_all = [this] {
+      const auto& of_a = machines_[kA].store->vnodes().Of(Moving()).received;
+      return machines_[kY].store->vnodes().Of(Moving()).received.Includes(of_a);
+    };
+    for (int i = 0; i < 3'000 && !has_all(); ++i) Run(20'000);
+    passes_over = nullptr;
+    ASSERT_TRUE(has_come);
+    ASSERT_TRUE(has_all());
+    EXPECT_EQ(ValueAt(kY, 1), "(none)") << "the others may forget the tombstone now";
+  }
+};
+
+TEST_F(LateValue, IsDeletedAtTheOwnerThatAsks) {
+  ExpectDeletedWhenComparedBy(kY);
+}
+
+TEST_F(LateValue, IsDeletedAtTheOwnerThatAnswers) {
+  ExpectDeletedWhenComparedBy(kA);
 }
 
 TEST_F(AntiEntropyTest, RootsOfManyPartitionsTakeOneQuestion) {
