@@ -136,11 +136,18 @@ void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
   walk.parts = {.replies = std::vector<Reply>(ask.keys.size()), .missing = ask.keys.size()};
   const Command& command = *FindCommand(ask.command);
   for (size_t i = 0; i < ask.keys.size(); ++i) {
-    const std::array<std::string_view, 2> args = {command.name, ask.keys[i]};
-    const cluster::KeyRef ref{ask.database, ask.keys[i]};
+    const auto& [key, agreed] = ask.keys[i];
+    const std::array<std::string_view, 2> args = {command.name, key};
     const Ordering ordering = command.HasFlag(kWrite) ? Ordering::kMerges : Ordering::kNone;
-    router_.BeginAt(router_.CoordinatorOf(command, ordering, ref, walk.options.levels),
-                    ForWalk{id, i}, command, args, walk.options, now);
+    CallOptions options = walk.options;
+    const cluster::NodeId node =
+        router_.CoordinatorOf(command, ordering, {ask.database, key}, options.levels);
+    // That owner may be the one that is behind, so it must not answer under its lease. A read with
+    // PR uses no lease, and the owner itself makes up PR 1.
+    if (!agreed && ordering == Ordering::kNone &&
+        node_.ring().Owns(node, cluster::PartitionOfKey(key)))
+      options.levels.pr = std::max<uint8_t>(options.levels.pr, 1);
+    router_.BeginAt(node, ForWalk{id, i}, command, args, options, now);
   }
 }
 

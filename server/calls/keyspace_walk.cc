@@ -79,9 +79,9 @@ KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
   const bool asks_type = !request_.type.empty();
   const std::string_view command = request_.Flushes() ? "del" : asks_type ? "type" : "exists";
   Ask ask{.command = command, .database = list_.database, .keys = {}};
-  for (auto& [key, agreed] : page_) {
-    agreed = agreed && !asks_type;
-    if (request_.Flushes() || !agreed) ask.keys.push_back(key);
+  for (cluster::ListQuorum::Key& key : page_) {
+    if (request_.Flushes() || asks_type || !key.agreed) ask.keys.push_back(key);
+    key.agreed = key.agreed && !asks_type;
   }
   if (!ask.keys.empty()) return ask;
   return TakePage();

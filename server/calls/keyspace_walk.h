@@ -33,11 +33,11 @@ class KeyspaceWalk {
     size_t count = 0;
   };
   // An Ask step asks the caller to run `command` (EXISTS, TYPE or DEL) on each of these keys, and
-  // to call Answered.
+  // to call Answered. The read of a key that is not `agreed` must ask R replicas.
   struct Ask {
     std::string_view command;
     cluster::Database database = 0;
-    std::vector<std::string> keys;
+    std::vector<cluster::ListQuorum::Key> keys;
   };
   // A DeleteAll step asks the caller to delete all keys of `database`, or of all databases if that
   // is nullopt, and to call Deleted. Only a node without peers gets this step.

@@ -23,7 +23,7 @@ cluster::Replica::Shown ValueOf(const cluster::KeyRef& ref, cluster::Replica& re
 std::vector<Reply> TypesOf(const KeyspaceWalk::Ask& ask, cluster::Replica& replica, KeyView* view,
                            Now now) {
   std::vector<Reply> replies;
-  for (const std::string& key : ask.keys) {
+  for (const auto& [key, agreed] : ask.keys) {
     const auto value = ValueOf({ask.database, key}, replica, view, now);
     resp::ReplyWriter(replies.emplace_back().bytes, resp::Protocol::kResp2)
         .SimpleString(value && *value ? NameOf((*value)->type) : "none");

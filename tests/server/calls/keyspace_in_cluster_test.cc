@@ -138,6 +138,28 @@ TEST(KeyspaceInCluster, KeysOnWhichReplicasDifferAreRead) {
   EXPECT_EQ(Scan(cluster, 2, "COUNT 1"), now);
 }
 
+// The owner was passed over, and has not heard of that yet.
+TEST(KeyspaceInCluster, NoLeaseDecidesAKeyOnWhichOwnersDiffer) {
+  for (const std::string line : {"KEYS *", "SCAN 0 COUNT 100 TYPE string"}) {
+    for (const size_t behind : {1, 2}) {
+      ClusterTester cluster(5);
+      const std::vector<size_t> nodes = cluster.NodesFor("{a}");
+      cluster.Run(nodes[0], "SET {a}goes v");
+      for (int i = 0; i < 3; ++i) {
+        cluster.Run(nodes[behind], "GET {a}goes");
+        cluster.Advance(kSecondUs / 10);
+      }
+      cluster.Mute(nodes[0], nodes[behind]);
+      ASSERT_EQ(cluster.Run(nodes[0], "SET {a}comes v"), "OK");
+      ASSERT_EQ(cluster.Run(nodes[0], "DEL {a}goes"), "(integer) 1");
+      for (const size_t gateway : {nodes[3], nodes[4]}) {
+        EXPECT_THAT(cluster.Run(gateway, line),
+                    testing::AllOf(testing::HasSubstr("comes"), Not(testing::HasSubstr("goes"))));
+      }
+    }
+  }
+}
+
 TEST(KeyspaceInCluster, WithoutAQuorumItIsAnErrorAndNotAPartOfTheKeys) {
   ClusterTester cluster(3);
   Fill(cluster, 3, KeysOf(5));
