@@ -26,12 +26,18 @@ bool HasGoneOwner(const Ring& ring, Partition partition) {
 // Merges a write's own copy into the store again, before a new hint or a quorum relies on it. A
 // node that is no owner drops a record when its last hint for it is delivered, which may have
 // happened already. Even if a record is here, an earlier write may have put it back without this
-// write.
-void RestoreCopy(Replica& store, const KeyRef& ref, std::string_view encoded, const DotList& dots,
+// write. Returns false if the write may be missing: its copy was freed or refused, and the record
+// does not show it.
+bool RestoreCopy(Replica& store, const KeyRef& ref, std::string_view encoded, const DotList& dots,
                  Time now) {
   Container copy;
-  if (!TakeFromMessage(encoded, copy)) return;
-  std::ignore = store.merger().MergeCopy(ref, copy, dots, now.unix_ms, Cause::kMove);
+  if (TakeFromMessage(encoded, copy) &&
+      store.merger().MergeCopy(ref, copy, dots, now.unix_ms, Cause::kMove).has_value())
+    return true;
+  Loaded loaded;
+  const auto stored = store.LoadContainer(ref, loaded);
+  return std::ranges::all_of(dots,
+                             [&](Dot dot) { return stored && (*stored)->context.Covers(dot); });
 }
 
 }  // namespace
@@ -608,17 +614,17 @@ void Writes::RingChanged(Time now) {
 
 // Begins the write again under the partition's new owners, unless it has its outcome already. If
 // this node has been taken out of the cluster, it cannot learn which nodes hold the write, so the
-// write ends as uncertain.
+// write ends as uncertain. So does a write whose copy is gone from this node.
 void Writes::Restart(Request& request, Time now) {
   WriteQuorum& quorum = request.quorum;
   if (quorum.outcome()) return;
   if (!status_.in_cluster) return GiveUp(request);
   ++statistics_.restarted;
-  // A stand-in that has become an owner counts its own copy as an owner's.
-  const bool was_stand_in = quorum.local_hint_for() != kNoNode;
-  if (was_stand_in && ring_.Owns(self_, request.partition) && !request.is_logged) {
+  // The new attempt counts this node's copy again, which a stand-in may have dropped.
+  if (quorum.local_hint_for() != kNoNode && request.is_sent && !request.is_logged) {
     turn_.NoteUncommitted();
-    RestoreCopy(store_, request.ref(), request.copy, request.dots, now);
+    if (!RestoreCopy(store_, request.ref(), request.copy, request.dots, now))
+      return GiveUp(request);
   }
   request.BeginAttempt(ring_.EpochOf(request.partition));
   quorum.Restart(self_, CandidatesFor(request.partition, quorum.levels(), request.deletes),

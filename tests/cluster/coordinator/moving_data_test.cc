@@ -94,21 +94,44 @@ TEST_F(MovingData, WhoLeavesStandsInForNobodyAnyMore) {
   EXPECT_TRUE(machines_[kB].store->hints().waiting().empty());
 }
 
-TEST_F(MovingData, AStandInThatBecomesAnOwnerHoldsTheWriteThatItCounts) {
-  passes_over = [](const Message& message) { return std::holds_alternative<Fetch>(message); };
-  SetRing(State::kPrepare, {kA, kX});  // so they refuse the write, and it waits
-  const auto id = BeginWrite(kB, 1, "v", {.pw = 2});
-  ASSERT_TRUE(id);
-  Settle();
-  Run(20'000);
-  ASSERT_FALSE(OutcomeOf(*id));
-  ASSERT_EQ(ValueAt(kY, 1), "v");
-  ASSERT_FALSE(HasRecord(kB, 1)) << "its hint for Y is delivered";
-  SetRing(State::kPrepare, {kB, kY});
-  Settle();
-  ASSERT_TRUE(OutcomeOf(*id));
-  EXPECT_EQ(OutcomeOf(*id)->kind, Kind::kAcknowledged);
+// B coordinates a write as a stand-in, and delivers its hint before the write has an outcome.
+class StandInThatBecomesAnOwner : public MovingData {
+ protected:
+  void BeginAndDeliver(const std::string& value) {
+    passes_over = [](const Message& message) { return std::holds_alternative<Fetch>(message); };
+    SetRing(State::kPrepare, {kA, kX});  // so they refuse the write, and it waits
+    id_ = BeginWrite(kB, 1, value, {.pw = 2}).value();
+    Settle();
+    Run(20'000);
+    EXPECT_FALSE(OutcomeOf(id_));
+    EXPECT_EQ(ValueAt(kY, 1), value);
+    EXPECT_FALSE(HasRecord(kB, 1)) << "its hint for Y is delivered";
+  }
+  Kind OutcomeAsOwner() {
+    SetRing(State::kPrepare, {kB, kY});
+    Settle();
+    return OutcomeOf(id_).value().kind;
+  }
+
+ private:
+  RequestId id_{};
+};
+
+TEST_F(StandInThatBecomesAnOwner, HoldsTheWriteThatItCounts) {
+  BeginAndDeliver("v");
+  EXPECT_EQ(OutcomeAsOwner(), Kind::kAcknowledged);
   EXPECT_EQ(ValueAt(kB, 1), "v");
+}
+
+TEST_F(StandInThatBecomesAnOwner, CountsNoWriteThatItIsTooFullFor) {
+  BeginAndDeliver("v");
+  machines_[kB].store->merger().RefuseValues(true);
+  EXPECT_EQ(OutcomeAsOwner(), Kind::kUncertain);
+}
+
+TEST_F(StandInThatBecomesAnOwner, CountsNoWriteWhoseCopyItHasFreed) {
+  BeginAndDeliver(std::string(300'000, 'v'));
+  EXPECT_EQ(OutcomeAsOwner(), Kind::kUncertain);
 }
 
 TEST_F(MovingData, TheSecondSourceSendsOnlyWhatTheFirstDidNotHave) {
