@@ -145,6 +145,7 @@ enum class Mutation : uint8_t {
   kFreezesUnsettled,        // a moment does not wait for the outcomes of spanning blocks
   kShowsOneFilter,          // the siblings of a Bloom filter are not united
   kSharesArrayPositions,    // two nodes give the same position to new elements of a JSON array
+  kOverlooksLateWrites,     // a write that comes during a comparison drops no reported dots
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -280,6 +281,7 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "freezes-unsettled",
     "shows-one-filter",
     "shares-array-positions",
+    "overlooks-late-writes",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

@@ -219,9 +219,7 @@ std::optional<Comparison::End> Comparison::On(const Swapped& message, Time now) 
   std::optional<CopyMerger::Gone> gone;
   if (of_refill()) gone = CopyMerger::Gone::kIsRestored;
   if (terms_.peer_rebuilds || peer_is_behind_) gone = CopyMerger::Gone::kWasRemoved;
-  terms_.reported.BeforeSwap(context_->ReceivedOf(partition()));
-  const auto joined = context_->Join(peer(), gone, message.items, now.unix_ms);
-  terms_.reported.AfterSwap(context_->ReceivedOf(partition()));
+  const auto joined = context_->Join(peer(), terms_.reported, gone, message.items, now.unix_ms);
   if (joined.refusal != Refusal::kNone) return End::kFailed;
   // If the join has found a version that is live at the other owner but removed here, the same keys
   // are swapped once more. The second swap brings that owner the tombstone that the join has left

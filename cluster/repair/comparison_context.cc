@@ -35,19 +35,22 @@ void ComparisonContext::Close(Partition partition) {
 }
 
 bool ComparisonContext::JoinReceived(Partition partition, const ReportedDots& reported) {
-  const ReceivedDots* const dots = reported.Confirmed(ReceivedOf(partition));
+  const ReceivedDots* const dots = reported.dots();
   if (dots != nullptr) store.vnodes().JoinReceived(partition, *dots);
   return dots != nullptr;
 }
 
-ComparisonContext::Joined ComparisonContext::Join(NodeId from, std::optional<CopyMerger::Gone> gone,
+ComparisonContext::Joined ComparisonContext::Join(NodeId from, ReportedDots& reported,
+                                                  std::optional<CopyMerger::Gone> gone,
                                                   const std::vector<Fetched::Item>& items,
                                                   int64_t now_ms) {
   Joined all;
   for (const auto& [ref, container] : items) {
-    const auto joined = store.merger().Reconcile(
-        ref, container, DotsShownBy(container),
-        gone.value_or(WhatIsGone(options.eviction_policy, container)), now_ms, from);
+    const auto joined = reported.KeepDuring([&] {
+      return store.merger().Reconcile(ref, container, DotsShownBy(container),
+                                      gone.value_or(WhatIsGone(options.eviction_policy, container)),
+                                      now_ms, from);
+    });
     if (!joined) return {.refusal = joined.error(), .equal = false};
     all.equal = all.equal && joined->equal;
     all.has_removed |= joined->removed;

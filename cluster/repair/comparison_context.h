@@ -12,9 +12,9 @@
 #include "cluster/base/eviction_policy.h"
 #include "cluster/base/node_id.h"
 #include "cluster/members/peers.h"
-#include "cluster/repair/reported_dots.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/replica.h"
+#include "cluster/replica/reported_dots.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -113,10 +113,11 @@ class ComparisonContext {
   void Close(Partition partition);
   bool IsOpen(Partition partition) const { return open_[partition] > 0; }
 
-  const ReceivedDots& ReceivedOf(Partition partition) const {
-    return store.vnodes().Of(partition).received;
+  // Call it when a comparison begins, with the other owner's report.
+  ReportedDots Watch(Partition partition, std::optional<OwnerWord> word) {
+    return store.merger().late_writes().Watch(partition, std::move(word));
   }
-  // Counts the reported dots as received here, if they are confirmed. Returns whether it did.
+  // Counts the reported dots as received here, unless they were dropped. Returns whether it did.
   bool JoinReceived(Partition partition, const ReportedDots& reported);
 
   struct Joined {
@@ -127,7 +128,8 @@ class ComparisonContext {
   // Merges the other owner's records with those here. They may have a live write that this replica
   // has received and no longer has. `gone` says whether such a write counts as removed or is
   // restored. If `gone` is nullopt, it counts as removed only if the eviction policy may evict it.
-  Joined Join(NodeId from, std::optional<CopyMerger::Gone> gone,
+  // `reported` is the report of the comparison that brings the records.
+  Joined Join(NodeId from, ReportedDots& reported, std::optional<CopyMerger::Gone> gone,
               const std::vector<Fetched::Item>& items, int64_t now_ms);
 
   Replica& store;

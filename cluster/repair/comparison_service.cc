@@ -84,8 +84,8 @@ void ComparisonService::On(NodeId from, const AskTree& message, Time now) {
 // the comparison is over, and the dots that the asker has reported count as received here.
 void ComparisonService::Begin(NodeId from, const AskTree& message, bool is_same, int64_t now_us) {
   const ComparedPair pair{message.partition, from};
-  ReportedDots reported(IsOfRefill(message.id) ? std::nullopt : schedule_.NewsOf(pair),
-                        context_.ReceivedOf(message.partition));
+  ReportedDots reported = context_.Watch(
+      message.partition, IsOfRefill(message.id) ? std::nullopt : schedule_.NewsOf(pair));
   reported.KeepIfOf(message.actor);
   if (is_same) {
     context_.JoinReceived(message.partition, reported);
@@ -131,9 +131,7 @@ void ComparisonService::On(NodeId from, const Swap& message, Time now) {
     const auto gone = IsOfRefill(message.id) || opened->peer_is_behind
                           ? std::optional(CopyMerger::Gone::kWasRemoved)
                           : std::nullopt;
-    opened->reported.BeforeSwap(context_.ReceivedOf(partition));
-    const auto joined = context_.Join(from, gone, message.items, now.unix_ms);
-    opened->reported.AfterSwap(context_.ReceivedOf(partition));
+    const auto joined = context_.Join(from, opened->reported, gone, message.items, now.unix_ms);
     reply.refusal = joined.refusal;
     opened->equal = opened->equal && joined.equal;
   }

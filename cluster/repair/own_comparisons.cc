@@ -9,8 +9,7 @@ namespace cartwheel::cluster {
 // ---- beginning
 
 void OwnComparisons::Begin(const ComparedPair& pair, int64_t now_us) {
-  Start({.pair = pair, .reported = {schedule_.NewsOf(pair), context_.ReceivedOf(pair.first)}},
-        now_us);
+  Start({.pair = pair, .reported = context_.Watch(pair.first, schedule_.NewsOf(pair))}, now_us);
 }
 
 void OwnComparisons::Start(Comparison::Terms terms, int64_t now_us) {

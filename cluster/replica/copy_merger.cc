@@ -45,6 +45,7 @@ std::expected<bool, Refusal> CopyMerger::MergeCopy(const KeyRef& ref, const Cont
                       });
   if (behind) records_.RotateAll();
   ObserveTerm(partition, copy);
+  NoteLateWrites(record, copy);
   if (records_.ownership().Owns(partition) &&
       ReplacesAll(copy, record.container, records_.vnodes().Of(partition).received)) {
     ReceiveAll(partition, copy.context, dots);
@@ -178,6 +179,7 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::Reconcile(const KeyRe
   ObserveTerm(partition, theirs);
   records_.LoadToChange(record);
   if (record.state == StoredRecord::State::kDamaged) pages_.Adopt(record);
+  NoteLateWrites(record, theirs);
   if (theirs.paging || record.container.paging)
     return MergePaged(record, theirs, dots, gone, now_ms, from, Cause::kRepair);
   if (gone == Gone::kWasRemoved) LookForLoss(record, theirs, now_ms);
@@ -271,7 +273,7 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
                     : gone == Gone::kIsRestored ? Rule::kRestores
                                                 : Rule::kRemoves;
   const bool was_damaged = record.state == StoredRecord::State::kDamaged;
-  const auto merged = PageMerger(pages_, rule, dots).Merge(record, theirs, now_ms);
+  const auto merged = PageMerger(pages_, rule, dots).Merge(record, theirs, late_writes_, now_ms);
   // A merge that fails may have changed some pages.
   if (!merged || merged->changed || was_damaged) records_.feed().Note(record.ref(), cause, dots);
   if (!merged) return std::unexpected(merged.error());
@@ -338,12 +340,21 @@ void CopyMerger::ObserveTerm(Partition partition, const Container& copy) {
   promises_.Promise(partition, TermOf(copy.decision));
 }
 
+// If either side is a large collection, the PageMerger does this for the root and for each page.
+void CopyMerger::NoteLateWrites(const StoredRecord& record, const Container& theirs) {
+  const Partition partition = record.partition();
+  if (!late_writes_.Watches(partition) || theirs.paging || record.container.paging) return;
+  late_writes_.NoteMerge(partition, theirs, record.container,
+                         records_.vnodes().Of(partition).received);
+}
+
 // Notes as received only the dots that `brought`, the copy's context, covers. If another dot were
 // noted, its write would look removed here when a later copy brings it.
 void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
                             std::span<const Dot> dots) {
   if (!records_.ownership().Owns(partition)) return;
   const ReceivedDots& received = records_.vnodes().Of(partition).received;
+  late_writes_.NoteWrites(partition, dots, received);
   for (const Dot& dot : dots) {
     if (brought.Covers(dot) && !received.Has(dot)) records_.vnodes().Receive(partition, dot);
   }
@@ -351,6 +362,7 @@ void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
 
 void CopyMerger::OnCommit() {
   deltas_.OnCommit();
+  late_writes_.Trim();
   record_.Trim();
 }
 

@@ -24,6 +24,7 @@
 #include "cluster/replica/incarnations.h"
 #include "cluster/replica/page_work.h"
 #include "cluster/replica/promises.h"
+#include "cluster/replica/reported_dots.h"
 
 namespace cartwheel::cluster {
 
@@ -102,6 +103,7 @@ class CopyMerger {
   // Ends the partition's rebuild. Call it when the other owners have sent all that they have. A
   // record that is still damaged then belongs to a key that they have deleted, and is erased.
   void MarkRebuilt(Partition partition);
+  LateWrites& late_writes() { return late_writes_; }
 
   void OnCommit();
 
@@ -121,6 +123,7 @@ class CopyMerger {
   void LookForLoss(const StoredRecord& record, const Container& theirs, int64_t now_ms);
   void ObserveClocks(const Container& copy, int64_t now_ms);
   void ObserveTerm(Partition partition, const Container& copy);
+  void NoteLateWrites(const StoredRecord& record, const Container& theirs);
   void ReceiveAll(Partition partition, const Context& brought, std::span<const Dot> dots);
 
   RecordStore& records_;
@@ -132,6 +135,7 @@ class CopyMerger {
   HybridClock& clock_;
   DeltaApplier deltas_;
   AwaitedVersions awaited_versions_;
+  LateWrites late_writes_;
   std::vector<Partition> doubted_;
   bool refuses_values_ = false;
   // Buffers that each public call reuses. The two strings hold the value of a counter as text,

@@ -66,7 +66,9 @@ void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
 
 std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& record,
                                                              const Container& theirs,
+                                                             LateWrites& late_writes,
                                                              int64_t now_ms) {
+  late_writes_ = &late_writes;
   now_ms_ = now_ms;
   const bool was_absent = record.state == StoredRecord::State::kAbsent;
   if (record.state == StoredRecord::State::kDamaged) rule_ = Rule::kRestores;
@@ -129,6 +131,7 @@ void PageMerger::MergeRoot(StoredRecord& root, Container theirs) {
                           root.container.context.empty() && theirs.IsDeleted() &&
                           IsAllReceived(theirs.context, received());
   merged_.may_differ = is_doubted;
+  late_writes_->NoteMerge(large_->partition(), theirs, root.container, received());
   Container both = Sync(root.container, theirs);
   if (is_doubted || both == root.container) return;
   root.container = std::move(both);
@@ -256,6 +259,7 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   const bool has_cleared_counts =
       !both.element_counters.empty() && !large_->cleared.everywhere().actors().empty();
   merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);
+  if (!is_own_) late_writes_->NoteMerge(large_->partition(), theirs, here, received());
   NoteNewDots(theirs, here);
   page_.container = std::move(both);
   pages_.Save(*large_, range, page_,

@@ -14,6 +14,7 @@
 #include "cluster/base/refusal.h"
 #include "cluster/record/dot_list.h"
 #include "cluster/replica/page_store.h"
+#include "cluster/replica/reported_dots.h"
 
 namespace cartwheel::cluster {
 
@@ -43,9 +44,9 @@ class PageMerger {
   PageMerger(PageStore& pages, Rule rule, std::span<const Dot> dots = {});
 
   // Merges `theirs` into `record`, which is the key's record, loaded to be changed. If the result
-  // is a refusal, some pages may have been merged all the same.
+  // is a refusal, some pages may have been merged all the same. `late_writes` is told what comes.
   std::expected<Merged, Refusal> Merge(StoredRecord& record, const Container& theirs,
-                                       int64_t now_ms);
+                                       LateWrites& late_writes, int64_t now_ms);
   // Turns the key's record into a root and pages. If `cuts` is true, the pages are also split so
   // that they fit the page size. Only a coordinator passes true.
   static void Split(PageStore& pages, StoredRecord& record, bool cuts);
@@ -76,6 +77,7 @@ class PageMerger {
   bool is_own_ = false;
   bool cuts_ = false;
   int64_t now_ms_ = 0;
+  LateWrites* late_writes_ = nullptr;  // nullptr in Split
   LargeCollection* large_ = nullptr;
   Context strays_;
   Merged merged_;

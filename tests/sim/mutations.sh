@@ -24,6 +24,7 @@ test_of() {
     forks) echo cluster Container ;;
     splits-steps) echo cluster Peers ;;
     keeps-removed) echo cluster AntiEntropyTest ;;
+    overlooks-late-writes) echo cluster LateValue ;;
     closes-unasked) echo cluster ActorRetirementTest ;;
     trusts-own-clock) echo cluster ClusterClockTest ;;
     trusts-copies) echo cluster RunMark ;;

@@ -128,28 +128,21 @@ TEST_F(AntiEntropyTest, OwnersThatAreEqualSaySo) {
   EXPECT_EQ(machines_[kA].node->repair().anti_entropy().schedule().asked_for(), 0U);
 }
 
-// Y has missed a write and its deletion. The write comes after its key was found equal.
+// Y has missed a write and its deletion, so the key compares equal. Then the write comes.
 class LateValue : public AntiEntropyTest {
  protected:
-  void ExpectDeletedWhenComparedBy(size_t asker) {
-    const std::string key = Key(1);
+  void MissWrites(bool trees_differ) {
     for (const size_t other : {kA, kB, kX}) Cut(kY, other);
     Write(kA, 1, "v");
-    const OwnedContainer late(**machines_[kA].store->ReadContainer({0, key}));
+    late_ = OwnedContainer(**machines_[kA].store->ReadContainer({0, key_}));
     Write(kA, 1, "");
-    Write(kX, 2, "so that the trees differ");
+    if (trees_differ) Write(kA, 2, "v");
     Run(kSecondUs);
     for (Machine& machine : machines_) machine.store->hints().Clear();
     Mend(kY, kA);
     Run(kSecondUs);
-    bool has_come = false;
-    passes_over = [&](const Message& message) {
-      if (std::holds_alternative<Swap>(message) && !std::exchange(has_come, true)) {
-        std::ignore = machines_[kY].store->merger().MergeCopy(
-            {0, key}, late.get(), DotsOfVersions(late.get()), now().unix_ms, Cause::kRepair);
-      }
-      return false;
-    };
+  }
+  void CompareUntilAllIsReceived(size_t asker) {
     machines_[asker].node->repair().anti_entropy().schedule().CompareNow(Moving(),
                                                                          now().monotonic_us);
     const auto has_all = [this] {
@@ -157,19 +150,64 @@ class LateValue : public AntiEntropyTest {
       return machines_[kY].store->vnodes().Of(Moving()).received.Includes(of_a);
     };
     for (int i = 0; i < 3'000 && !has_all(); ++i) Run(20'000);
+    ASSERT_TRUE(has_all());
+  }
+  // The write comes just before the first message for which `is_time` holds.
+  void ExpectDeleted(size_t asker, const std::function<bool(const Message&)>& is_time) {
+    bool has_come = false;
+    passes_over = [&](const Message& message) {
+      if (is_time(message) && !std::exchange(has_come, true)) {
+        std::ignore = machines_[kY].store->merger().MergeCopy(
+            {0, key_}, late_.get(), DotsOfVersions(late_.get()), now().unix_ms, Cause::kRepair);
+      }
+      return false;
+    };
+    CompareUntilAllIsReceived(asker);
     passes_over = nullptr;
     ASSERT_TRUE(has_come);
-    ASSERT_TRUE(has_all());
     EXPECT_EQ(ValueAt(kY, 1), "(none)") << "the others may forget the tombstone now";
   }
+  template <typename Kind>
+  static bool Is(const Message& message) {
+    return std::holds_alternative<Kind>(message);
+  }
+
+ private:
+  std::string key_ = Key(1);
+  OwnedContainer late_;
 };
 
 TEST_F(LateValue, IsDeletedAtTheOwnerThatAsks) {
-  ExpectDeletedWhenComparedBy(kY);
+  MissWrites(/*trees_differ=*/true);
+  ExpectDeleted(kY, Is<Swap>);
 }
 
 TEST_F(LateValue, IsDeletedAtTheOwnerThatAnswers) {
-  ExpectDeletedWhenComparedBy(kA);
+  MissWrites(/*trees_differ=*/true);
+  ExpectDeleted(kA, Is<Swap>);
+}
+
+TEST_F(LateValue, IsDeletedIfItComesInTheTurnOfTheQuestion) {
+  MissWrites(/*trees_differ=*/false);
+  ExpectDeleted(kA, Is<AskTree>);
+}
+
+TEST_F(LateValue, IsDeletedIfItComesWhileEqualRootsAreOnTheirWay) {
+  MissWrites(/*trees_differ=*/false);
+  ExpectDeleted(kY, Is<TreeReply>);
+}
+
+TEST_F(LateValue, IsDeletedIfItComesInTheTurnOfTheEnd) {
+  MissWrites(/*trees_differ=*/true);
+  ExpectDeleted(kA, [](const Message& message) {
+    return Is<AskKeys>(message) && std::get<AskKeys>(message).numbers.empty();
+  });
+}
+
+TEST_F(LateValue, WithoutOneASingleComparisonCountsAll) {
+  MissWrites(/*trees_differ=*/true);
+  CompareUntilAllIsReceived(kY);
+  EXPECT_EQ(machines_[kY].node->repair().anti_entropy().totals().compared, 1U);
 }
 
 TEST_F(AntiEntropyTest, RootsOfManyPartitionsTakeOneQuestion) {

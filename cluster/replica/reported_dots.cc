@@ -1,0 +1,51 @@
+#include "cluster/replica/reported_dots.h"
+
+#include <algorithm>
+
+#include "cluster/record/dot_list.h"
+#include "cluster/record/pages.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::cluster {
+
+void ReportedDots::KeepIfOf(ActorId actor) {
+  if (dots() != nullptr && (*word_)->actor != actor) word_->reset();
+}
+
+ReportedDots LateWrites::Watch(Partition partition, std::optional<OwnerWord> word) {
+  if (!word) return {};
+  auto shared = std::make_shared<ReportedDots::Word>(std::move(word));
+  if (!IsPlanted(Mutation::kOverlooksLateWrites)) watched_.emplace(partition, shared);
+  return ReportedDots(std::move(shared));
+}
+
+void LateWrites::NoteWrites(Partition partition, std::span<const Dot> dots,
+                            const ReceivedDots& received) {
+  for (auto [at, end] = watched_.equal_range(partition); at != end; ++at) {
+    const auto word = at->second.lock();
+    if (!word || !*word) continue;
+    const auto is_late = [&](Dot dot) { return !received.Has(dot) && (*word)->received.Has(dot); };
+    if (std::ranges::any_of(dots, is_late)) word->reset();
+  }
+}
+
+void LateWrites::NoteMerge(Partition partition, const Container& theirs, const Container& here,
+                           const ReceivedDots& received) {
+  if (!Watches(partition)) return;
+  DotList news;
+  const auto note = [&](Dot dot) {
+    if (!here.context.Covers(dot)) news.push_back(dot);
+  };
+  for (const Version& version : theirs.versions) note(version.dot);
+  for (const Counter::Entry& entry : theirs.counter.entries()) {
+    if (entry.IsLive()) note(entry.last());
+  }
+  for (const Dot dot : LiveDotsOfItems(theirs)) note(dot);
+  NoteWrites(partition, news, received);
+}
+
+void LateWrites::Trim() {
+  std::erase_if(watched_, [](const auto& each) { return each.second.expired(); });
+}
+
+}  // namespace cartwheel::cluster

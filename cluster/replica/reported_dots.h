@@ -1,0 +1,69 @@
+// The dots that another owner had reported as received when a comparison began. They count as
+// received here if the comparison leaves the two replicas equal (docs/versions.md: R2).
+//
+// That holds only if none of these writes arrives in another way meanwhile. Such a late write may
+// be of a key that was compared already, and that the other owner has deleted. This replica would
+// then count the deletion as received, and keep the value. So a late write drops the report.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "cluster/base/slot.h"
+#include "cluster/record/bases.h"
+#include "cluster/record/container.h"
+#include "cluster/record/received_dots.h"
+
+namespace cartwheel::cluster {
+
+// One report. Copies of this object share it.
+class ReportedDots {
+ public:
+  ReportedDots() = default;  // no report
+
+  // Returns nullptr if there is no report, or if it was dropped.
+  const ReceivedDots* dots() const { return word_ && *word_ ? &(*word_)->received : nullptr; }
+  // Drops the report unless the other owner has made it under `actor`.
+  void KeepIfOf(ActorId actor);
+  // Returns `merge()`, which merges records that the other owner has read after its report. Their
+  // writes are not late, so they do not drop this report.
+  auto KeepDuring(auto merge) {
+    if (dots() == nullptr) return merge();
+    Word kept = std::exchange(*word_, std::nullopt);
+    auto merged = merge();
+    *word_ = std::move(kept);
+    return merged;
+  }
+
+ private:
+  friend class LateWrites;
+  using Word = std::optional<OwnerWord>;
+  explicit ReportedDots(std::shared_ptr<Word> word) : word_(std::move(word)) {}
+
+  std::shared_ptr<Word> word_;
+};
+
+// Drops each report that names a write which comes to this replica.
+class LateWrites {
+ public:
+  // Returns the report, which is watched for as long as the result or a copy of it exists.
+  ReportedDots Watch(Partition partition, std::optional<OwnerWord> word);
+  bool Watches(Partition partition) const { return watched_.contains(partition); }
+
+  // Call these for all that a copy brings, with the replica's received dots. NoteWrites takes the
+  // dots of whole writes. NoteMerge takes a record or a page before it is merged into `here`: it
+  // may have live writes that its copy does not name, such as siblings and strays.
+  void NoteWrites(Partition partition, std::span<const Dot> dots, const ReceivedDots& received);
+  void NoteMerge(Partition partition, const Container& theirs, const Container& here,
+                 const ReceivedDots& received);
+  // Frees what is left of the reports that no comparison holds any more.
+  void Trim();
+
+ private:
+  std::multimap<Partition, std::weak_ptr<ReportedDots::Word>> watched_;
+};
+
+}  // namespace cartwheel::cluster
