@@ -132,6 +132,9 @@ TEST_F(AntiEntropyTest, OwnersThatAreEqualSaySo) {
 class LateValue : public AntiEntropyTest {
  protected:
   void MissWrites(bool trees_differ) {
+    // This builds the trees, so that no later question is refused.
+    machines_[kA].node->repair().anti_entropy().schedule().CompareNow(Moving(), now().monotonic_us);
+    Run(3 * kSecondUs);
     for (const size_t other : {kA, kB, kX}) Cut(kY, other);
     Write(kA, 1, "v");
     late_ = OwnedContainer(**machines_[kA].store->ReadContainer({0, key_}));
