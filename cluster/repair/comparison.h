@@ -52,7 +52,7 @@ class Comparison {
   bool IsEqual(End end) const { return (end == End::kEqual || end == End::kMadeEqual) && equal_; }
   // Returns the other owner's report from the Terms. If the replicas end up equal, its dots count
   // as received here.
-  const ReportedDots& reported() const { return terms_.reported; }
+  ReportedDots TakeReported() { return std::move(terms_.reported); }
   void TellEnd(End end) const;
 
  private:

@@ -1,6 +1,7 @@
 #include "cluster/repair/own_comparisons.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "storage/check.h"
 
@@ -112,7 +113,7 @@ void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, in
   if (!end) return;
   const auto at = std::ranges::find(under_way_, id, &Comparison::id);
   storage::Check(at != under_way_.end(), "a comparison ends once");
-  const Comparison comparison = std::move(*at);
+  Comparison comparison = std::move(*at);
   under_way_.erase(at);
   const ComparedPair& pair = comparison.pair();
   const ComparisonOptions& options = context_.options;
@@ -131,7 +132,7 @@ void OwnComparisons::Finish(RequestId id, std::optional<Comparison::End> end, in
     schedule_.RetryAt(pair, now_us + (end == End::kNotYet ? options.busy_us : options.retry_us));
   }
   if (comparison.IsEqual(*end))
-    ended_.push_back({pair, comparison.of_refill(), comparison.reported()});
+    ended_.push_back({pair, comparison.of_refill(), comparison.TakeReported()});
   context_.totals.compared += agrees ? 1 : 0;
   context_.totals.differed += end == End::kMadeEqual ? 1 : 0;
   context_.totals.failed += end == End::kFailed ? 1 : 0;
@@ -162,7 +163,7 @@ void OwnComparisons::PeerDown(NodeId peer, int64_t now_us) {
 // So the pairs that became equal in this turn are compared again, and all running comparisons fail.
 void OwnComparisons::Committed(bool committed, int64_t now_us) {
   if (committed) {
-    kept_.insert(kept_.end(), ended_.begin(), ended_.end());
+    std::ranges::move(ended_, std::back_inserter(kept_));
     ended_.clear();
     if (!kept_.empty()) context_.Wake(now_us);
     return;

@@ -362,7 +362,6 @@ void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
 
 void CopyMerger::OnCommit() {
   deltas_.OnCommit();
-  late_writes_.Trim();
   record_.Trim();
 }
 

@@ -9,23 +9,25 @@
 namespace cartwheel::cluster {
 
 void ReportedDots::KeepIfOf(ActorId actor) {
-  if (dots() != nullptr && (*word_)->actor != actor) word_->reset();
+  if (dots() != nullptr && report_->word->actor != actor) report_->word.reset();
 }
 
 ReportedDots LateWrites::Watch(Partition partition, std::optional<OwnerWord> word) {
   if (!word) return {};
-  auto shared = std::make_shared<ReportedDots::Word>(std::move(word));
-  if (!IsPlanted(Mutation::kOverlooksLateWrites)) watched_.emplace(partition, shared);
-  return ReportedDots(std::move(shared));
+  ReportedDots reported;
+  reported.report_ = std::make_unique<Report>();
+  reported.report_->partition = partition;
+  reported.report_->word = std::move(word);
+  if (!IsPlanted(Mutation::kOverlooksLateWrites)) watched_.insert(*reported.report_);
+  return reported;
 }
 
 void LateWrites::NoteWrites(Partition partition, std::span<const Dot> dots,
                             const ReceivedDots& received) {
   for (auto [at, end] = watched_.equal_range(partition); at != end; ++at) {
-    const auto word = at->second.lock();
-    if (!word || !*word) continue;
-    const auto is_late = [&](Dot dot) { return !received.Has(dot) && (*word)->received.Has(dot); };
-    if (std::ranges::any_of(dots, is_late)) word->reset();
+    std::optional<OwnerWord>& word = at->word;
+    const auto is_late = [&](Dot dot) { return !received.Has(dot) && word->received.Has(dot); };
+    if (word && std::ranges::any_of(dots, is_late)) word.reset();
   }
 }
 
@@ -42,10 +44,6 @@ void LateWrites::NoteMerge(Partition partition, const Container& theirs, const C
   }
   for (const Dot dot : LiveDotsOfItems(theirs)) note(dot);
   NoteWrites(partition, news, received);
-}
-
-void LateWrites::Trim() {
-  std::erase_if(watched_, [](const auto& each) { return each.second.expired(); });
 }
 
 }  // namespace cartwheel::cluster

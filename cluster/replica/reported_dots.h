@@ -6,7 +6,7 @@
 // then count the deletion as received, and keep the value. So a late write drops the report.
 #pragma once
 
-#include <map>
+#include <boost/intrusive/set.hpp>
 #include <memory>
 #include <optional>
 #include <span>
@@ -19,39 +19,44 @@
 
 namespace cartwheel::cluster {
 
-// One report. Copies of this object share it.
 class ReportedDots {
  public:
   ReportedDots() = default;  // no report
 
   // Returns nullptr if there is no report, or if it was dropped.
-  const ReceivedDots* dots() const { return word_ && *word_ ? &(*word_)->received : nullptr; }
+  const ReceivedDots* dots() const {
+    return report_ && report_->word ? &report_->word->received : nullptr;
+  }
   // Drops the report unless the other owner has made it under `actor`.
   void KeepIfOf(ActorId actor);
   // Returns `merge()`, which merges records that the other owner has read after its report. Their
   // writes are not late, so they do not drop this report.
   auto KeepDuring(auto merge) {
     if (dots() == nullptr) return merge();
-    Word kept = std::exchange(*word_, std::nullopt);
+    std::optional<OwnerWord> kept = std::exchange(report_->word, std::nullopt);
     auto merged = merge();
-    *word_ = std::move(kept);
+    report_->word = std::move(kept);
     return merged;
   }
 
  private:
   friend class LateWrites;
-  using Word = std::optional<OwnerWord>;
-  explicit ReportedDots(std::shared_ptr<Word> word) : word_(std::move(word)) {}
+  // A report leaves the set of LateWrites when it is destroyed.
+  struct Report : boost::intrusive::set_base_hook<
+                      boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+    Partition partition = 0;
+    std::optional<OwnerWord> word;
+  };
 
-  std::shared_ptr<Word> word_;
+  std::unique_ptr<Report> report_;
 };
 
 // Drops each report that names a write which comes to this replica.
 class LateWrites {
  public:
-  // Returns the report, which is watched for as long as the result or a copy of it exists.
+  // Returns the report, which is watched for as long as it exists.
   ReportedDots Watch(Partition partition, std::optional<OwnerWord> word);
-  bool Watches(Partition partition) const { return watched_.contains(partition); }
+  bool Watches(Partition partition) const { return watched_.find(partition) != watched_.end(); }
 
   // Call these for all that a copy brings, with the replica's received dots. NoteWrites takes the
   // dots of whole writes. NoteMerge takes a record or a page before it is merged into `here`: it
@@ -59,11 +64,17 @@ class LateWrites {
   void NoteWrites(Partition partition, std::span<const Dot> dots, const ReceivedDots& received);
   void NoteMerge(Partition partition, const Container& theirs, const Container& here,
                  const ReceivedDots& received);
-  // Frees what is left of the reports that no comparison holds any more.
-  void Trim();
 
  private:
-  std::multimap<Partition, std::weak_ptr<ReportedDots::Word>> watched_;
+  using Report = ReportedDots::Report;
+  struct PartitionOfReport {
+    using type = Partition;
+    Partition operator()(const Report& report) const { return report.partition; }
+  };
+
+  boost::intrusive::multiset<Report, boost::intrusive::key_of_value<PartitionOfReport>,
+                             boost::intrusive::constant_time_size<false>>
+      watched_;
 };
 
 }  // namespace cartwheel::cluster

@@ -121,10 +121,8 @@ TEST_F(ReportedDotsTest, TheyCountOnlyUnderTheActorThatReportedThem) {
 
 TEST_F(ReportedDotsTest, TheWatchEndsWithTheReport) {
   ReportedDots reported = Watch();
-  ASSERT_TRUE(late_.store.Commit());
   EXPECT_TRUE(late_.store.merger().late_writes().Watches(partition()));
   reported = {};
-  ASSERT_TRUE(late_.store.Commit());
   EXPECT_FALSE(late_.store.merger().late_writes().Watches(partition()));
 }
 
