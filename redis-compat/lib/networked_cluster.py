@@ -51,6 +51,7 @@ class Cluster:
     def killed(self, key: str) -> Iterator[int]:
         node = self._coordinator(key)
         self.processes[node].kill()
+        self.processes[node].wait()  # until then its ports accept connections
         yield node
         self.processes[node] = self._start(node)
         self._wait_until_whole()
