@@ -8,6 +8,19 @@
 
 namespace cartwheel::cluster {
 
+TombstoneCollector::TombstoneCollector(Replica& store, const Ring& ring, Peers& peers,
+                                       const Absences& absences, Horizons& horizons, NodeId self,
+                                       const Options& options)
+    : store_(store),
+      ring_(ring),
+      peers_(peers),
+      absences_(absences),
+      horizons_(horizons),
+      self_(self),
+      options_(options) {
+  for (Partition i = 0; i < kPartitions; ++i) epochs_.push_back(ring.EpochOf(i));
+}
+
 TombstoneCollector::Step TombstoneCollector::OnTime(int64_t now_us) {
   Step step;
   if (now_us >= next_us_) {
@@ -39,7 +52,10 @@ void TombstoneCollector::RingChanged(const PartitionSet& changed) {
     if (!changed[i]) continue;
     const auto partition = static_cast<Partition>(i);
     for (auto& [node, told] : told_) told.erase(partition);
-    bases_.erase(partition);
+    // Not every change gives a new epoch. An owner that has learned of such a change before this
+    // node has already repeated its report, and does not send it a third time.
+    const uint64_t epoch = ring_.EpochOf(partition);
+    if (std::exchange(epochs_[partition], epoch) != epoch) bases_.erase(partition);
     TakeAhead(partition);
     TellSoon(partition);
   }

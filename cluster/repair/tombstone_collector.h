@@ -43,14 +43,7 @@ class TombstoneCollector {
 
   // All arguments but `self` and `options` must outlive this object.
   TombstoneCollector(Replica& store, const Ring& ring, Peers& peers, const Absences& absences,
-                     Horizons& horizons, NodeId self, const Options& options)
-      : store_(store),
-        ring_(ring),
-        peers_(peers),
-        absences_(absences),
-        horizons_(horizons),
-        self_(self),
-        options_(options) {}
+                     Horizons& horizons, NodeId self, const Options& options);
 
   struct Step {
     size_t forgotten = 0;  // records that were forgotten
@@ -61,7 +54,7 @@ class TombstoneCollector {
   int64_t NextDeadline() const { return next_us_ < next_walk_us_ ? next_us_ : next_walk_us_; }
   // The peer may have lost the reports of an earlier link, so it gets all reports again.
   void PeerUp(NodeId peer);
-  // Forgets the reports on these partitions, since they are of an earlier epoch.
+  // Reports on these partitions again, and forgets the reports of an earlier epoch.
   void RingChanged(const PartitionSet& changed);
   // A failed commit has taken back this turn's messages, so all reports count as not sent.
   void Unsend() { told_.clear(); }
@@ -119,6 +112,7 @@ class TombstoneCollector {
   std::set<NodeId> untold_;                                // peers that are to be sent all reports
   std::set<Partition> soon_;                               // the partitions that TellSoon has named
   std::map<Partition, Bases> bases_;                       // the other owners' reports
+  std::vector<uint64_t> epochs_;  // by partition: the epoch of its reports in `bases_`
   // Reports under a later epoch than this node knows. They are kept until this node learns of that
   // epoch, because their sender does not repeat them.
   std::map<Partition, std::map<NodeId, Ahead>> ahead_;

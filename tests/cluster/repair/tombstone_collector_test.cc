@@ -23,10 +23,15 @@ NodeId IdOf(size_t node) {
   return NodeId{node + 1};
 }
 
-// Of everything, with this epoch of one partition.
-Ring ThreeOwners(Partition partition, uint64_t epoch) {
+std::vector<Member> ThreeMembers() {
   std::vector<Member> members;
   for (size_t i = 0; i < kNodes; ++i) members.push_back({.node = IdOf(i), .zone = ""});
+  return members;
+}
+
+// Of everything, with this epoch of one partition.
+Ring ThreeOwners(Partition partition, uint64_t epoch) {
+  const std::vector<Member> members = ThreeMembers();
   std::vector<uint64_t> epochs(kPartitions, 1);
   epochs[partition] = epoch;
   return {members, RotatedTable(members, kNodes), {}, epochs};
@@ -113,9 +118,19 @@ class TombstoneCollectorTest : public testing::Test {
       rest.remove_prefix(reader.consumed());
     }
   }
-  void SetEpoch(size_t node, Partition partition, uint64_t epoch) {
-    const Ring before = std::exchange(rings_[node], ThreeOwners(partition, epoch));
+  void SetRing(size_t node, Ring ring) {
+    const Ring before = std::exchange(rings_[node], std::move(ring));
     nodes_[node]->collector.RingChanged(rings_[node].DifferentFrom(before));
+  }
+  void SetEpoch(size_t node, Partition partition, uint64_t epoch) {
+    SetRing(node, ThreeOwners(partition, epoch));
+  }
+  // A fourth member, which owns nothing, so that no partition gets a new epoch.
+  void AddMember(size_t node) {
+    std::vector<Member> members = ThreeMembers();
+    const OwnerTable owners = RotatedTable(members, kNodes);
+    members.push_back({.node = IdOf(kNodes), .zone = ""});
+    SetRing(node, {members, owners, {}, std::vector<uint64_t>(kPartitions, 1)});
   }
   // Node 0 knows that all owners of the key's partition have received it.
   bool IsWithinFloor(const Dot& dot) {
@@ -278,6 +293,17 @@ TEST_F(TombstoneCollectorTest, WhatOwnersSaidUnderALaterEpochCountsOnceItIsKnown
   for (int i = 0; i < 3; ++i) Step();
   SetEpoch(0, partition, 2);
   EXPECT_TRUE(IsWithinFloor(dot));
+}
+
+TEST_F(TombstoneCollectorTest, TheOwnerThatLearnsOfANewMemberLastForgetsItsTombstonesToo) {
+  Make(0, Change::Put("v", kNoExpiry), {1, 2});
+  Make(0, Change::Delete(), {1, 2});
+  for (size_t i = 1; i < kNodes; ++i) AddMember(i);
+  Step();
+  ASSERT_TRUE(HasRecord(0));
+  AddMember(0);
+  for (int i = 0; i < 3; ++i) Step();
+  for (size_t i = 0; i < kNodes; ++i) EXPECT_FALSE(HasRecord(i)) << i;
 }
 
 TEST_F(TombstoneCollectorTest, AnotherEpochOfOnePartitionLeavesWhatWasSaidOfTheOthers) {
