@@ -146,6 +146,7 @@ enum class Mutation : uint8_t {
   kShowsOneFilter,          // the siblings of a Bloom filter are not united
   kSharesArrayPositions,    // two nodes give the same position to new elements of a JSON array
   kOverlooksLateWrites,     // a write that comes during a comparison drops no reported dots
+  kDropsReports,            // any change of the ring drops the owners' reports
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -282,6 +283,7 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "shows-one-filter",
     "shares-array-positions",
     "overlooks-late-writes",
+    "drops-reports",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

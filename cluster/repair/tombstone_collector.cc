@@ -55,7 +55,8 @@ void TombstoneCollector::RingChanged(const PartitionSet& changed) {
     // Not every change gives a new epoch. An owner that has learned of such a change before this
     // node has already repeated its report, and does not send it a third time.
     const uint64_t epoch = ring_.EpochOf(partition);
-    if (std::exchange(epochs_[partition], epoch) != epoch) bases_.erase(partition);
+    if (std::exchange(epochs_[partition], epoch) != epoch || IsPlanted(Mutation::kDropsReports))
+      bases_.erase(partition);
     TakeAhead(partition);
     TellSoon(partition);
   }

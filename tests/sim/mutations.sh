@@ -25,6 +25,7 @@ test_of() {
     splits-steps) echo cluster Peers ;;
     keeps-removed) echo cluster AntiEntropyTest ;;
     overlooks-late-writes) echo cluster LateValue ;;
+    drops-reports) echo cluster TombstoneCollectorTest ;;
     closes-unasked) echo cluster ActorRetirementTest ;;
     trusts-own-clock) echo cluster ClusterClockTest ;;
     trusts-copies) echo cluster RunMark ;;

@@ -153,6 +153,10 @@ class Node {
   bool compares() const {
     return server_->parts().member.node().repair().anti_entropy().schedule().asked_for() > 0;
   }
+  bool HasReportOf(cluster::NodeId owner, cluster::Partition partition) const {
+    return server_->parts().member.node().repair().collector().LastWordOf(partition, owner) !=
+           nullptr;
+  }
   // Hints that wait for somebody, and each of their writes.
   uint64_t hints();
   std::vector<OwedRegister::Debt> Owed();

@@ -56,6 +56,7 @@ class World {
   void ReadEnd(const std::string& key, const std::vector<OwnerRecord>& owners, Evidence& evidence);
   bool MayBeForgotten(const std::string& key);
   void CheckDelivered();
+  Violations CheckReports();
   uint64_t Hints();
 
   const WorldOptions options_;
@@ -354,6 +355,25 @@ void World::CheckDelivered() {
   }
 }
 
+// An owner that lacks another owner's report on a partition forgets no tombstone there.
+Violations World::CheckReports() {
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    const auto owners = cluster_.ring().OwnersOf(partition);
+    for (const cluster::NodeId owner : owners) {
+      const Node& node = cluster_.node(HostOf(owner));
+      for (const cluster::NodeId other : owners) {
+        if (other == owner || !node.running() || !cluster_.node(HostOf(other)).running() ||
+            node.HasReportOf(other, partition))
+          continue;
+        return {{"R3 owners have each other's reports once all is healed", "",
+                 "node " + std::to_string(HostOf(owner)) + " has none of node " +
+                     std::to_string(HostOf(other)) + " on partition " + std::to_string(partition)}};
+      }
+    }
+  }
+  return {};
+}
+
 void World::Judge(WorldResult& result) {
   Evidence evidence = Gather();
   Violations& all = result.violations;
@@ -364,6 +384,7 @@ void World::Judge(WorldResult& result) {
   add(cluster_.dots().violations());
   add(undelivered_);
   add(unequal_);
+  add(CheckReports());
   if (!cluster_.IsSettled()) {
     all.push_back({"moves come to an end", "", cluster_.WhyUnsettled()});
   }
