@@ -1,5 +1,8 @@
 // Owners that change at once while servers run. No data are to move then, but a key may be written
 // while the change is on its way: the new owners get what they lack.
+#include <algorithm>
+#include <utility>
+
 #include <gtest/gtest.h>
 
 #include "server/calls/cluster_calls.h"
@@ -29,11 +32,15 @@ cluster::Topology OwnedBy(const std::vector<size_t>& owners) {
 
 class RingChange : public testing::Test {
  protected:
-  void ChangeTo(const std::vector<size_t>& owners, size_t node) {
-    const cluster::Topology topology = OwnedBy(owners);
-    nodes_.at(node).server().parts().member.node_driver().SetTopology(&topology,
+  // A partition whose owners change gets a new epoch, as it does when members agree on a change.
+  void Adopt(cluster::Topology topology, size_t node) {
+    topology.epochs = latest_.epochs;
+    cluster::StampEpochs(latest_, topology, std::ranges::max(latest_.epochs) + 1);
+    latest_ = std::move(topology);
+    nodes_.at(node).server().parts().member.node_driver().SetTopology(&latest_,
                                                                       nodes_.at(node).now());
   }
+  void ChangeTo(const std::vector<size_t>& owners, size_t node) { Adopt(OwnedBy(owners), node); }
   void ChangeTo(const std::vector<size_t>& owners) {
     for (size_t i = 0; i < kNodes; ++i) ChangeTo(owners, i);
     nodes_.Settle();
@@ -44,8 +51,7 @@ class RingChange : public testing::Test {
     cluster::Topology topology = OwnedBy({0, 1, 2});
     for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
       topology.moves.push_back({partition, step, {ClusterTester::IdOf(0), ClusterTester::IdOf(1)}});
-    for (size_t i = 0; i < kNodes; ++i)
-      nodes_.at(i).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(i).now());
+    for (size_t i = 0; i < kNodes; ++i) Adopt(topology, i);
     nodes_.Advance(kSecond);
   }
   // What the node itself has.
@@ -67,6 +73,7 @@ class RingChange : public testing::Test {
   }
 
   ClusterTester nodes_{kNodes, {.n = 3, .r = 1, .w = 1}};
+  cluster::Topology latest_ = OwnedBy({0, 1, 2});
 };
 
 // It may be taken out at any moment, and its hints would go with it.
@@ -74,7 +81,7 @@ TEST_F(RingChange, AMemberThatLeavesAndHasHandedAllOnTakesNoWriteForItsOwners) {
   ChangeTo({0, 1});
   cluster::Topology topology = OwnedBy({0, 1});
   topology.members[2].weight = 0;
-  nodes_.at(2).server().parts().member.node_driver().SetTopology(&topology, nodes_.at(2).now());
+  Adopt(topology, 2);
   nodes_.Advance(kSecond);
   EXPECT_EQ(nodes_.Run(2, "SET a 1"), "OK");
   nodes_.CutOff(2);
@@ -90,8 +97,7 @@ TEST_F(RingChange, AMemberThatIsPlannedToJoinTakesAWriteBeforeItHearsOfTheCommit
   cluster::Topology planned = OwnedBy({0});
   planned.members[2].weight = 0;
   planned.members[2].planned_weight = 1;
-  for (size_t i = 0; i < kNodes; ++i)
-    nodes_.at(i).server().parts().member.node_driver().SetTopology(&planned, nodes_.at(i).now());
+  for (size_t i = 0; i < kNodes; ++i) Adopt(planned, i);
   nodes_.Advance(8 * kSecond);
   ChangeTo({2}, 0);
   ChangeTo({2}, 1);
