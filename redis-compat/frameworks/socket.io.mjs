@@ -11,10 +11,13 @@ import { allBytes, done, equal, eventually, step, threeNodes } from '../lib/step
 async function serve(makeAdapter, node) {
   const connect = () => createClient({ socket: node }).on('error', () => {}).connect();
   const http = createServer();
-  const server = new Server(http, { adapter: makeAdapter(await connect(), await connect()) });
+  const subscriber = await connect();
+  const server = new Server(http, { adapter: makeAdapter(await connect(), subscriber) });
   server.on('connection', (socket) => {
     socket.on('join', async (room, joined) => {
       await socket.join(room);
+      // The sharded adapter subscribes to the room's channel, and does not wait for the reply.
+      await subscriber.ping();
       joined();
     });
     socket.on('say', (room, text) => socket.to(room).emit('said', text));
