@@ -1,6 +1,7 @@
 """A server process on a free loopback port, for redis-compat/run and redis-compat/compare."""
 
 import os
+import random
 import socket
 import subprocess
 import sys
@@ -8,6 +9,8 @@ import time
 
 START_TIMEOUT_S = 20
 STOP_TIMEOUT_S = 10
+# Below the range from which the kernel takes ports for connections, by default 32768 and up.
+PORTS = range(10240, 32768)
 
 
 class Server:
@@ -74,15 +77,22 @@ class Server:
         return False
 
 
-_handed_out = set()
+def _claim(port: int) -> bool:
+    """Whether the port is free and no test has claimed it. FreePort() of the tests in C++ uses the same names."""
+    with socket.socket(socket.AF_UNIX) as claim, socket.socket() as probe:
+        try:
+            claim.bind(f"\0cartwheel-test-port-{port}")
+            probe.bind(("127.0.0.1", port))
+        except OSError:
+            return False
+        claim.detach()  # the abstract socket stays until this process ends
+    return True
 
 
-def free_port():
-    """A free loopback port, never the same twice: its server may not listen yet when the next is asked for."""
-    while True:
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            port = probe.getsockname()[1]
-        if port not in _handed_out:
-            _handed_out.add(port)
-            return port
+def free_port(count: int = 1) -> int:
+    """The first of `count` free loopback ports in a row. No other test gets them, also while no server listens."""
+    for _ in range(1000):
+        first = random.SystemRandom().choice(PORTS[:-count])
+        if all(_claim(port) for port in range(first, first + count)):
+            return first
+    raise OSError("no free port")

@@ -1,5 +1,4 @@
 """cluster-local-nodes: three loopback addresses stand for three machines."""
-import contextlib
 import os
 import signal
 import socket
@@ -13,19 +12,11 @@ from lab import CARTWHEEL, PATIENT, Lab, free_port, until
 HOSTS = ["127.0.0.21", "127.0.0.22", "127.0.0.23"]
 
 
-def two_free_ports(apart_from=0):
-    while True:
-        port = free_port()
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port + 1)):
-            if abs(port - apart_from) > 1:
-                return port
-
-
 class Machines(unittest.TestCase):
     def setUp(self):
         self.lab = self.enterContext(Lab())
-        self.port = two_free_ports()
-        self.cluster_port = two_free_ports(self.port)
+        self.port = free_port(2)
+        self.cluster_port = free_port(2)
 
     def file_of(self, host):
         return self.lab.directory / f"{host}.conf"
