@@ -139,9 +139,9 @@ bool TombstoneCollector::Heard(NodeId from, const TellReceived& message) {
   for (const auto& [partition, epoch, told] : message.partitions) {
     const bool both_own = ring_.Owns(self_, partition) && ring_.Keeps(from, partition);
     const uint64_t own = ring_.EpochOf(partition);
-    ForgetAhead(partition, from);
     if (epoch > own) {
-      ahead_[partition][from] = {.epoch = epoch, .word = told};
+      Ahead& kept = ahead_[partition][from];
+      if (epoch >= kept.epoch) kept = {.epoch = epoch, .word = told};
       continue;
     }
     // A report of an earlier epoch does not count: its sender may lack writes acknowledged since.

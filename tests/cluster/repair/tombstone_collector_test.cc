@@ -295,6 +295,20 @@ TEST_F(TombstoneCollectorTest, WhatOwnersSaidUnderALaterEpochCountsOnceItIsKnown
   EXPECT_TRUE(IsWithinFloor(dot));
 }
 
+TEST_F(TombstoneCollectorTest, ALateReportLeavesTheOneThatWaitsForItsEpoch) {
+  Make(0, Change::Put("v", kNoExpiry), {1, 2});
+  const Partition partition = PartitionOfKey(kRef.key);
+  const Dot dot = (*nodes_[0]->store.ReadContainer(kRef))->versions[0].dot;
+  for (int i = 0; i < 3; ++i) Step();
+  for (size_t i = 1; i < kNodes; ++i) SetEpoch(i, partition, 3);
+  for (int i = 0; i < 3; ++i) Step();
+  // One has the epoch that node 0 knows, and one an epoch between the two.
+  nodes_[0]->collector.Heard(IdOf(1), {.partitions = {{.partition = partition, .epoch = 1}}});
+  nodes_[0]->collector.Heard(IdOf(2), {.partitions = {{.partition = partition, .epoch = 2}}});
+  SetEpoch(0, partition, 3);
+  EXPECT_TRUE(IsWithinFloor(dot));
+}
+
 TEST_F(TombstoneCollectorTest, TheOwnerThatLearnsOfANewMemberLastForgetsItsTombstonesToo) {
   Make(0, Change::Put("v", kNoExpiry), {1, 2});
   Make(0, Change::Delete(), {1, 2});
