@@ -61,7 +61,17 @@ void Peers::Accuse(NodeId node, int64_t now_us) {
   if (health_.Accuse(node, now_us + options_.accused_answers_within_us)) Nudge(node, now_us);
 }
 
+// Whether the pings are so late that this node must have stood still.
+bool Peers::IsOverdue(int64_t now_us) const {
+  return next_ping_us_ != 0 && now_us - next_ping_us_ > options_.ping_every_us;
+}
+
+bool Peers::HasJustWoken(int64_t now_us) const {
+  return now_us < awake_at_us_ || IsOverdue(now_us);
+}
+
 void Peers::OnTime(int64_t now_us) {
+  if (IsOverdue(now_us)) awake_at_us_ = now_us + kSecondUs;
   health_.JudgeAccused(now_us);
   if (now_us < next_ping_us_) return;
   const int64_t every_us =

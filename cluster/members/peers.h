@@ -78,8 +78,13 @@ class Peers {
   void Accuse(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const { return std::min(next_ping_us_, health_.NextDeadline()); }
+  // Whether this node has stood still until less than a second ago, as a stopped process does. A
+  // peer that is silent or has no link may then be well, and have writes that this node has missed.
+  bool HasJustWoken(int64_t now_us) const;
 
  private:
+  bool IsOverdue(int64_t now_us) const;
+
   NodeId self_;
   Options options_;
   PeerLatency latency_;
@@ -88,6 +93,7 @@ class Peers {
   Outbox outbox_{options_.max_backlog_bytes};
   PeerTable<int64_t> nudged_us_;
   int64_t next_ping_us_ = 0;
+  int64_t awake_at_us_ = 0;  // when HasJustWoken ends
 };
 
 }  // namespace cartwheel::cluster

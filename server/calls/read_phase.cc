@@ -228,6 +228,10 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   // A blind write asks only for the lost writes that its client's session has left out. All owners
   // had these, so any complete one will do.
   if (IsPlainBlindWrite(call)) levels.r = 1;
+  // The old copy of an owner that has stood still makes no quorum with a blank stand-in: the other
+  // owners may be well, and only their links are not back yet. Writes go on, since they merge.
+  const bool doubts_own_copies =
+      call.access == Access::kRead && node_.peers().HasJustWoken(now.monotonic_us);
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys
   // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());
@@ -243,7 +247,8 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
     const auto request = node_.BeginRead(
         call.request.keys[i], levels, session, now,
         has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>(),
-        parts_.terms.IsLogged(call, i) || IsSecondAttempt(call), reads.needs_knowledge);
+        parts_.terms.IsLogged(call, i) || IsSecondAttempt(call),
+        reads.needs_knowledge || (doubts_own_copies && store_.Owns(call.PartitionOf(i))));
     if (!request) {
       boost::unordered::erase_if(awaited_,
                                  [&](const auto& part) { return part.second.call == call.id; });

@@ -89,6 +89,50 @@ TEST(Returning, ANodeShowsNoDeletedKeyWhileOnlyStandInsAreLinkedAgain) {
   EXPECT_EQ(cluster.at(nodes[0]).Take("client"), ":0\r\n");
 }
 
+// Five nodes. An owner of "k" stands still while the key is deleted. When it goes on, its links to
+// the other owners turn out to be closed, while those to the stand-ins have lasted.
+class Woken : public testing::Test {
+ protected:
+  Woken() {
+    EXPECT_EQ(cluster_.Run(nodes_[1], "SET k v"), "OK");
+    cluster_.Advance(100 * kMillisecond);
+    cluster_.Stall(woken_);
+    cluster_.Advance(4000 * kMillisecond);
+    EXPECT_EQ(cluster_.Run(nodes_[1], "DYN.QUORUM PW 2 DEL k"), "(integer) 1");
+    for (size_t i = 0; i < 2; ++i) cluster_.Cut(woken_, nodes_[i]);
+    // One fallback may have stood in for the deletion.
+    cluster_.Cut(woken_, nodes_[HasHints(nodes_[3]) ? 3 : 4]);
+    cluster_.Resume(woken_);
+  }
+  bool HasHints(size_t node) {
+    return !cluster_.at(node).server().parts().member.node().hints().waiting().empty();
+  }
+
+  ClusterTester cluster_{5};
+  const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
+  const size_t woken_ = nodes_[2];
+};
+
+TEST_F(Woken, ANodeShowsNoDeletedKeyBeforeItsLinksAreBack) {
+  for (const char* const read : {"EXISTS k", "GET k", "KEYS *"}) {
+    const std::string reply = cluster_.Run(woken_, read);
+    EXPECT_TRUE(reply.starts_with("(error) CLUSTERDOWN")) << read << ": " << reply;
+  }
+  cluster_.HealAll();
+  EXPECT_EQ(cluster_.Run(woken_, "EXISTS k"), "(integer) 0");
+}
+
+TEST_F(Woken, ANodeTakesWritesAtOnce) {
+  EXPECT_EQ(cluster_.Run(woken_, "SADD {k}set a"), "(integer) 1");
+  EXPECT_EQ(cluster_.Run(woken_, "INCR {k}count"), "(integer) 1");
+  EXPECT_EQ(cluster_.Run(woken_, "SET k new"), "OK");
+}
+
+TEST_F(Woken, ANodeThatStaysCutOffShowsWhatItsSideKnowsAfterASecond) {
+  cluster_.Advance(1100 * kMillisecond);
+  EXPECT_EQ(cluster_.Run(woken_, "EXISTS k"), "(integer) 1");
+}
+
 // Five nodes. The one that stops is the first owner of "k".
 class Stopping : public testing::Test {
  protected:
