@@ -90,7 +90,7 @@ TEST(Returning, ANodeShowsNoDeletedKeyWhileOnlyStandInsAreLinkedAgain) {
 }
 
 // Five nodes. An owner of "k" stands still while the key is deleted. When it goes on, its links to
-// the other owners turn out to be closed, while those to the stand-ins have lasted.
+// the other owners turn out to be closed. Only that to a blank stand-in has lasted.
 class Woken : public testing::Test {
  protected:
   Woken() {
@@ -120,6 +120,11 @@ TEST_F(Woken, ANodeShowsNoDeletedKeyBeforeItsLinksAreBack) {
   }
   cluster_.HealAll();
   EXPECT_EQ(cluster_.Run(woken_, "EXISTS k"), "(integer) 0");
+}
+
+TEST_F(Woken, AClientOfAnotherNodeSeesNoDeletedKey) {
+  for (const size_t node : {nodes_[0], nodes_[1], nodes_[3], nodes_[4]})
+    EXPECT_EQ(cluster_.Run(node, "EXISTS k"), "(integer) 0") << node;
 }
 
 TEST_F(Woken, ANodeTakesWritesAtOnce) {
