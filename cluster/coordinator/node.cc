@@ -422,6 +422,7 @@ void Node::On(NodeId from, const Pong& message, Time now) {
   const uint64_t took_us = static_cast<uint64_t>(now.monotonic_us) - message.nonce;
   if (std::cmp_less(took_us, options_.write.patience_us)) peers_.health().WaitForAgain(from);
   peers_.latency().NoteRoundTrip(from, static_cast<int64_t>(took_us));
+  peers_.PingAnswered(from, static_cast<int64_t>(message.nonce));
   repair_.eviction().PingAnswered(from, static_cast<int64_t>(message.nonce));
 }
 

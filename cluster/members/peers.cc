@@ -18,6 +18,7 @@ void Peers::SetMembers(std::span<const Member> members) {
   }
   latency_.SetPeers(peers);
   health_.SetPeers(peers);
+  own_absence_.SetPeers(peers);
   status_.SetPeers(peers);
   outbox_.SetPeers(peers);
   nudged_us_.SetPeers(peers);
@@ -30,6 +31,8 @@ void Peers::SetMembers(std::span<const Member> members) {
 
 bool Peers::LinkUp(NodeId node, int64_t now_us) {
   if (!IsMember(node)) return false;
+  if (IsAlone()) own_absence_.NoteAlone(now_us);
+  own_absence_.NoteReached(node, now_us);
   latency_.LinkUp(node);
   health_.LinkUp(node, now_us);
   status_.LinkUp(node);
@@ -66,12 +69,16 @@ bool Peers::IsOverdue(int64_t now_us) const {
   return next_ping_us_ != 0 && now_us - next_ping_us_ > options_.ping_every_us;
 }
 
-bool Peers::HasJustWoken(int64_t now_us) const {
-  return now_us < awake_at_us_ || IsOverdue(now_us);
+// Whether no peer of this node's region answers.
+bool Peers::IsAlone() const {
+  return std::ranges::none_of(health_.Linked(), [this](NodeId node) {
+    return !latency_.IsFar(node) && health_.Answers(node);
+  });
 }
 
 void Peers::OnTime(int64_t now_us) {
-  if (IsOverdue(now_us)) awake_at_us_ = now_us + kSecondUs;
+  const bool stood_still = IsOverdue(now_us);
+  if (stood_still) own_absence_.NoteStandstill(now_us);
   health_.JudgeAccused(now_us);
   if (now_us < next_ping_us_) return;
   const int64_t every_us =
@@ -79,6 +86,9 @@ void Peers::OnTime(int64_t now_us) {
                static_cast<int64_t>(health_.size()) * kSecondUs / options_.max_pings_a_second);
   next_ping_us_ = NextBeat(now_us, every_us);
   health_.SilenceUnheard(options_.silent_intervals * every_us, now_us);
+  own_absence_.OnPings(every_us);
+  // After a standstill all peers may seem silent, until this node has read what they have sent.
+  if (!stood_still && IsAlone()) own_absence_.NoteAlone(now_us);
   for (const NodeId peer : health_.Linked())
     SendAnyway(peer, Ping{.nonce = static_cast<uint64_t>(now_us)});
 }

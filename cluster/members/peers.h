@@ -1,4 +1,4 @@
-// The other members as this node sees them. This class tells its four parts of each change of the
+// The other members as this node sees them. This class tells its parts of each change of the
 // members and the links. It also pings the peers regularly, so that a peer which sends nothing can
 // be taken for failed, and not just for idle.
 #pragma once
@@ -11,6 +11,7 @@
 
 #include "cluster/base/node_id.h"
 #include "cluster/members/outbox.h"
+#include "cluster/members/own_absence.h"
 #include "cluster/members/peer_health.h"
 #include "cluster/members/peer_latency.h"
 #include "cluster/members/peer_status.h"
@@ -78,22 +79,25 @@ class Peers {
   void Accuse(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);
   int64_t NextDeadline() const { return std::min(next_ping_us_, health_.NextDeadline()); }
-  // Whether this node has stood still until less than a second ago, as a stopped process does. A
-  // peer that is silent or has no link may then be well, and have writes that this node has missed.
-  bool HasJustWoken(int64_t now_us) const;
+  void PingAnswered(NodeId node, int64_t pinged_us) { own_absence_.NoteReached(node, pinged_us); }
+  // Whether this node was absent itself, and has not reached the peer since (own_absence.h).
+  bool IsUnreached(NodeId node, int64_t now_us) const {
+    return own_absence_.IsUnreached(node, IsOverdue(now_us));
+  }
 
  private:
   bool IsOverdue(int64_t now_us) const;
+  bool IsAlone() const;
 
   NodeId self_;
   Options options_;
   PeerLatency latency_;
   PeerHealth health_{latency_};
+  OwnAbsence own_absence_{health_};
   PeerStatus status_{self_};
   Outbox outbox_{options_.max_backlog_bytes};
   PeerTable<int64_t> nudged_us_;
   int64_t next_ping_us_ = 0;
-  int64_t awake_at_us_ = 0;  // when HasJustWoken ends
 };
 
 }  // namespace cartwheel::cluster

@@ -155,6 +155,16 @@ bool ReadPhase::NeedsKnowledge(const CoordinatedCall& call) const {
          !MergesWithUnread(call.request.operation);
 }
 
+// The old copy of an owner that was absent makes no quorum with a blank stand-in, as long as
+// another owner may be well and only its link is not back yet. Writes go on, since they merge.
+bool ReadPhase::DoubtsOwnCopy(const CoordinatedCall& call, size_t key, cluster::Time now) const {
+  const cluster::Partition partition = call.PartitionOf(key);
+  return call.access == Access::kRead && store_.Owns(partition) &&
+         std::ranges::any_of(node_.ring().OwnersOf(partition), [&](cluster::NodeId owner) {
+           return node_.peers().IsUnreached(owner, now.monotonic_us);
+         });
+}
+
 // Whether a read may be served by this replica alone, which needs the lease for all of its keys. If
 // only some keys were read here, the reply could show a part of an atomic block: the keys read here
 // from before the block, and the keys that other owners answer for from after it.
@@ -228,10 +238,6 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   // A blind write asks only for the lost writes that its client's session has left out. All owners
   // had these, so any complete one will do.
   if (IsPlainBlindWrite(call)) levels.r = 1;
-  // The old copy of an owner that has stood still makes no quorum with a blank stand-in: the other
-  // owners may be well, and only their links are not back yet. Writes go on, since they merge.
-  const bool doubts_own_copies =
-      call.access == Access::kRead && node_.peers().HasJustWoken(now.monotonic_us);
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys
   // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());
@@ -248,7 +254,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
         call.request.keys[i], levels, session, now,
         has_pages ? PlacesOf(call.request.operation) : std::vector<cluster::ItemPlace>(),
         parts_.terms.IsLogged(call, i) || IsSecondAttempt(call),
-        reads.needs_knowledge || (doubts_own_copies && store_.Owns(call.PartitionOf(i))));
+        reads.needs_knowledge || DoubtsOwnCopy(call, i, now));
     if (!request) {
       boost::unordered::erase_if(awaited_,
                                  [&](const auto& part) { return part.second.call == call.id; });

@@ -86,6 +86,7 @@ class ReadPhase {
                                            cluster::Time now, resp::ReplyWriter& reply);
   std::optional<CallStage> AnswerAlone(CoordinatedCall& call, cluster::Time now);
   bool NeedsKnowledge(const CoordinatedCall& call) const;
+  bool DoubtsOwnCopy(const CoordinatedCall& call, size_t key, cluster::Time now) const;
   bool ReadsAlone(CoordinatedCall& call, cluster::Time now);
   std::optional<CallStage> CheckOutcome(CoordinatedCall& call, cluster::Time now);
   bool AwaitsCopy(CoordinatedCall& call, cluster::Time now);

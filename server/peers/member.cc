@@ -256,15 +256,8 @@ std::optional<std::string> Member::HearOfSelf(cluster::NodeId peer,
   return std::nullopt;
 }
 
-// A node that was away gets its links back one by one. If the first ones are not those of a key's
-// other owners, its own old copy and a stand-in would make a quorum. So it waits as at its start.
 void Member::PeerUp(cluster::NodeId peer, Now now) {
-  const auto near = node().ring().near();
-  const bool was_away =
-      std::ranges::count(near, peer) > 0 &&
-      std::ranges::none_of(near, [&](auto each) { return links_.contains(each); });
   links_[peer] = now.unix_ms();
-  if (was_away && near.size() > node().ring().copies() && !awaits_peers()) AwaitPeers(now);
   twin_.SetLinked(true, now.monotonic_us);
   node_driver_->PeerUp(peer, now);
   if (membership_driver_ != nullptr) membership_driver_->PeerUp(peer);

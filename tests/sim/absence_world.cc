@@ -429,10 +429,7 @@ class World {
     for (int i = 0; i < 40 && is_sound(); ++i) {
       const Host host = random_.Percent(60) ? back : AnyOf(present);
       const std::string key = any_key();
-      Words read = ReadOf(key);
-      // A stand-in may be the first that the node reaches again, and knows of no deletion.
-      if (region_of_.size() == 5) read.insert(read.begin(), {"DYN.QUORUM", "PR", "2"});
-      judge(host, key, Call(host, read));
+      judge(host, key, Call(host, ReadOf(key)));
       Wait(static_cast<int64_t>(random_.Below(i < 20 ? 30'000 : 300'000)));
     }
   }

@@ -71,38 +71,24 @@ TEST_F(Starting, APeerThatMissedStartedHearsItAgain) {
   EXPECT_TRUE(Serves());
 }
 
-TEST(Returning, ANodeShowsNoDeletedKeyWhileOnlyStandInsAreLinkedAgain) {
-  ClusterTester cluster(5);
-  const std::vector<size_t> nodes = cluster.NodesFor("k");
-  EXPECT_EQ(cluster.Run(nodes[0], "SET k v"), "OK");
-  cluster.CutOff(nodes[0]);
-  cluster.Advance(2000 * kMillisecond);
-  EXPECT_EQ(cluster.Run(nodes[1], "DYN.QUORUM PW 2 DEL k"), "(integer) 1");
-  // The other fallback may have stood in for the deletion.
-  const bool has_hint =
-      !cluster.at(nodes[3]).server().parts().member.node().hints().waiting().empty();
-  cluster.Heal(nodes[0], nodes[has_hint ? 4 : 3]);
-  cluster.at(nodes[0]).Receive("client", "EXISTS k\r\n");
-  cluster.Advance(100 * kMillisecond);
-  cluster.HealAll();
-  cluster.Advance(100 * kMillisecond);
-  EXPECT_EQ(cluster.at(nodes[0]).Take("client"), ":0\r\n");
-}
+enum class Absence : uint8_t { kStandstill, kCut };
 
-// Five nodes. An owner of "k" stands still while the key is deleted. When it goes on, its links to
-// the other owners turn out to be closed. Only that to a blank stand-in has lasted.
-class Woken : public testing::Test {
+// Five nodes. An owner of "k" is absent while the key is deleted. When it is back, its only link is
+// that to a blank stand-in.
+class Returning : public testing::TestWithParam<Absence> {
  protected:
-  Woken() {
+  Returning() {
     EXPECT_EQ(cluster_.Run(nodes_[1], "SET k v"), "OK");
     cluster_.Advance(100 * kMillisecond);
-    cluster_.Stall(woken_);
+    GetParam() == Absence::kCut ? cluster_.CutOff(back_) : cluster_.Stall(back_);
     cluster_.Advance(4000 * kMillisecond);
     EXPECT_EQ(cluster_.Run(nodes_[1], "DYN.QUORUM PW 2 DEL k"), "(integer) 1");
-    for (size_t i = 0; i < 2; ++i) cluster_.Cut(woken_, nodes_[i]);
-    // One fallback may have stood in for the deletion.
-    cluster_.Cut(woken_, nodes_[HasHints(nodes_[3]) ? 3 : 4]);
-    cluster_.Resume(woken_);
+    // The other fallback may have stood in for the deletion.
+    const size_t blank = nodes_[HasHints(nodes_[3]) ? 4 : 3];
+    for (const size_t node : nodes_) {
+      if (node != blank) cluster_.Cut(back_, node);
+    }
+    GetParam() == Absence::kCut ? cluster_.Heal(back_, blank) : cluster_.Resume(back_);
   }
   bool HasHints(size_t node) {
     return !cluster_.at(node).server().parts().member.node().hints().waiting().empty();
@@ -110,32 +96,54 @@ class Woken : public testing::Test {
 
   ClusterTester cluster_{5};
   const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
-  const size_t woken_ = nodes_[2];
+  const size_t back_ = nodes_[2];
 };
+INSTANTIATE_TEST_SUITE_P(After, Returning, testing::Values(Absence::kStandstill, Absence::kCut),
+                         [](const auto& info) {
+                           return info.param == Absence::kCut ? "ACut" : "AStandstill";
+                         });
 
-TEST_F(Woken, ANodeShowsNoDeletedKeyBeforeItsLinksAreBack) {
-  for (const char* const read : {"EXISTS k", "GET k", "KEYS *"}) {
-    const std::string reply = cluster_.Run(woken_, read);
-    EXPECT_TRUE(reply.starts_with("(error) CLUSTERDOWN")) << read << ": " << reply;
+// A real link can take five seconds to come back.
+TEST_P(Returning, ANodeShowsNoDeletedKeyBeforeItsLinksAreBack) {
+  for (int second = 0; second < 6; ++second) {
+    for (const char* const read : {"EXISTS k", "GET k", "KEYS *"}) {
+      const std::string reply = cluster_.Run(back_, read);
+      EXPECT_TRUE(reply.starts_with("(error) CLUSTERDOWN"))
+          << read << " in second " << second << ": " << reply;
+    }
+    cluster_.Advance(1000 * kMillisecond);
   }
   cluster_.HealAll();
-  EXPECT_EQ(cluster_.Run(woken_, "EXISTS k"), "(integer) 0");
+  EXPECT_EQ(cluster_.Run(back_, "EXISTS k"), "(integer) 0");
 }
 
-TEST_F(Woken, AClientOfAnotherNodeSeesNoDeletedKey) {
+TEST_P(Returning, AClientOfAnotherNodeSeesNoDeletedKey) {
   for (const size_t node : {nodes_[0], nodes_[1], nodes_[3], nodes_[4]})
     EXPECT_EQ(cluster_.Run(node, "EXISTS k"), "(integer) 0") << node;
 }
 
-TEST_F(Woken, ANodeTakesWritesAtOnce) {
-  EXPECT_EQ(cluster_.Run(woken_, "SADD {k}set a"), "(integer) 1");
-  EXPECT_EQ(cluster_.Run(woken_, "INCR {k}count"), "(integer) 1");
-  EXPECT_EQ(cluster_.Run(woken_, "SET k new"), "OK");
+TEST_P(Returning, ANodeTakesWritesAtOnce) {
+  EXPECT_EQ(cluster_.Run(back_, "SADD {k}set a"), "(integer) 1");
+  EXPECT_EQ(cluster_.Run(back_, "INCR {k}count"), "(integer) 1");
+  EXPECT_EQ(cluster_.Run(back_, "SET k new"), "OK");
 }
 
-TEST_F(Woken, ANodeThatStaysCutOffShowsWhatItsSideKnowsAfterASecond) {
-  cluster_.Advance(1100 * kMillisecond);
-  EXPECT_EQ(cluster_.Run(woken_, "EXISTS k"), "(integer) 1");
+TEST_P(Returning, ANodeThatStaysCutOffShowsWhatItsSideKnowsInTheEnd) {
+  cluster_.Advance(cluster::OwnAbsence::kLinksReturnWithinUs + 500 * kMillisecond);
+  EXPECT_EQ(cluster_.Run(back_, "EXISTS k"), "(integer) 1");
+}
+
+TEST(Standstill, AStandInStillCountsForOwnersThatWereLostBefore) {
+  ClusterTester cluster(5);
+  const std::vector<size_t> nodes = cluster.NodesFor("k");
+  EXPECT_EQ(cluster.Run(nodes[0], "SET k v"), "OK");
+  cluster.CutOff(nodes[1]);
+  cluster.CutOff(nodes[2]);
+  cluster.Advance(2000 * kMillisecond);
+  cluster.Stall(nodes[0]);
+  cluster.Advance(2000 * kMillisecond);
+  cluster.Resume(nodes[0]);
+  EXPECT_EQ(cluster.Run(nodes[0], "EXISTS k"), "(integer) 1");
 }
 
 // Five nodes. The one that stops is the first owner of "k".
