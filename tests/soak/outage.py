@@ -97,18 +97,19 @@ def run(shape, options):
         for node in away:
             node.process.send_signal(signal.SIGCONT)
         # A region that was cut off shows what it has until the other one's deletions arrive.
-        back = 0 if len(away) > 1 else first_answer(away[0], "EXISTS", *DOOMED)
+        at_once = 0 if len(away) > 1 else first_answer(away[0], "EXISTS", *DOOMED)
         after = cache.write(count // 10, options.seconds / 10, staying)
         until(lambda: all(node.info("rebuilding_partitions") == 0 for node in cache.nodes), 300)
         until(lambda: away[0]("CLUSTER VERIFY").startswith(b"all owners"), 300)
-        back += sum(node("EXISTS", *DOOMED) for node in cache.nodes)
+        in_the_end = sum(node("EXISTS", *DOOMED) for node in cache.nodes)
     for name, phase in (("healthy", healthy), ("outage", outage), ("return", after)):
         print(f"{shape:8} {name:8} {phase.keys:8,} keys {phase.keys / healthy.keys:5.0%}  "
               f"{phase.memory / options.maxmemory:.2f} of maxmemory  p99 {phase.p99_ms:.2f} ms", flush=True)
     checks = {"the cache has lost more than a fifth of its keys": outage.keys < 0.8 * healthy.keys,
               "a node takes more than 1.3 times maxmemory": max(outage.memory, after.memory) > 1.3 * options.maxmemory,
               "p99 has more than doubled": outage.p99_ms > 2 * healthy.p99_ms,
-              f"{back} deleted keys are back": back > 0}
+              f"the node that is back shows {at_once} deleted keys": at_once > 0,
+              f"{in_the_end} deleted keys are back after the repair": in_the_end > 0}
     return [f"{shape}: {text}" for text, is_wrong in checks.items() if is_wrong]
 
 
