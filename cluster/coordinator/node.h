@@ -182,12 +182,14 @@ class Node {
   bool is_busy() const { return requests_under_way() >= options_.max_requests; }
   void NoteStatus(bool in_cluster, const Ownership& ownership);
   void RestartMoved(Time now);
+  void FailReadsIfBehind(const KeyRef& ref);
   template <typename M>
   bool MustWaitForQuiet(const M& message);
   void WorkInQuiet(Time now);
   void FollowTeams(Time now);
   template <typename M>
   void Route(NodeId from, const M& message, Time now);
+  void On(NodeId from, const ReadReply& message, Time now);
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Stored& message, Time now);
   void On(NodeId from, const Together& message, Time now);

@@ -24,6 +24,11 @@ bool DiffersInCleared(const Container* answer, const Container& others) {
          DecodeCleared(answer->paging->cleared) != DecodeCleared(others.paging->cleared);
 }
 
+// A read begins again to ask the complete owners about the dots of one that rebuilds. The old dots
+// are in that owner's first answer. A busy key has new ones each time, which must not starve the
+// read.
+constexpr uint64_t kMostAttemptsForRebuilding = 3;
+
 }  // namespace
 
 Reads::Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Options& options)
@@ -148,8 +153,8 @@ void Reads::NoteOwnHint(Request& request, const Candidates& candidates) {
   request.pages.is_too_large = !told && told.error() == Refusal::kTooLarge;
 }
 
-// Adds a stand-in's record to the read's OldHints. Returns true if the record has new dots, which
-// the owners have to be asked about.
+// Adds the record of a stand-in or of a rebuilding owner to the read's OldHints. Returns true if
+// the record has new dots, which the owners have to be asked about.
 bool Reads::NoteOldHint(Request& request, const Container& record) {
   if ((record.IsDeleted() && !record.paging) || IsPlanted(Mutation::kBelievesOldHints))
     return false;
@@ -356,8 +361,8 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
     // That look may have found damage. This replica then no longer knows what it has deleted, and
     // its own answer must not count as that of a complete owner.
     if (!store_.IsComplete(request.partition)) return false;
-  } else if (may_be_old && !is_owner && !quorum.outcome() && NoteOldHint(request, *container)) {
-    return false;
+  } else if (may_be_old && !quorum.outcome() && NoteOldHint(request, *container)) {
+    if (!is_owner || request.attempt < kMostAttemptsForRebuilding) return false;
   } else if (is_owner && message.complete && !message.as_known && request.old_hints &&
              has_all_items) {
     kept = request.old_hints->WithDeletions(container == nullptr ? Container() : *container,

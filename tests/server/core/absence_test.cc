@@ -74,6 +74,20 @@ TEST_F(Absence, TheOwnerRebuildsAndNoDeletedKeyIsEverShown) {
   }
 }
 
+TEST_F(Absence, NoDeletedKeyIsShownIfASilentOwnerAnswersAfterAll) {
+  DeleteWhileAway();
+  cluster_.Heal(nodes_[2], nodes_[0]);
+  cluster_.Hop();
+  cluster_.Stall(nodes_[0]);
+  cluster_.Advance(3 * kSecond);
+  ASSERT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
+  At(2).Receive("reader", "EXISTS {k}0\r\n");
+  cluster_.Settle();
+  cluster_.Resume(nodes_[0]);
+  cluster_.Advance(kSecond);
+  EXPECT_THAT(At(2).Take("reader"), testing::AnyOf(":0\r\n", testing::StartsWith("-CLUSTERDOWN")));
+}
+
 TEST_F(Absence, TheHorizonGoesOnceAllOwnersArePastIt) {
   DeleteWhileAway();
   EXPECT_FALSE(NodeAt(0).repair().horizons().empty());
@@ -161,6 +175,26 @@ TEST_F(AbsenceAmongFive, AStandInLetsItsRecordsGo) {
   cluster_.HealAll();
   cluster_.Advance(3 * kForgotten);
   EXPECT_EQ(At(2).server().parts().replica.counts(0).keys, 30U);
+}
+
+// With another owner lost, the answer of the one that rebuilds is needed for R.
+TEST_F(AbsenceAmongFive, NoOtherNodeShowsADeletedKeyWhileOnlyOneOwnerIsComplete) {
+  for (int i = 0; i < 30; ++i) Run(0, "SADD {k}" + std::to_string(i) + " old");
+  cluster_.CutOff(nodes_[2]);
+  DeleteMany();
+  cluster_.Advance(kForgotten);
+  cluster_.CutOff(nodes_[1]);
+  for (const size_t node : {0, 3, 4}) cluster_.Heal(nodes_[2], nodes_[node]);
+  cluster_.Settle();
+  ASSERT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
+  int number = 0;
+  for (const size_t node : {0, 3, 4}) {
+    for (const std::string other : {"a", "b", "c", "d", "e", "f"}) {
+      const std::string line = "SUNION " + other + " {k}" + std::to_string(number++);
+      EXPECT_EQ(Run(node, line, "reader"), "(empty array)") << node << ": " << line;
+    }
+  }
+  EXPECT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
 }
 
 TEST_F(AbsenceAmongFive, StandInsKeepTheOnlyCopies) {
