@@ -62,21 +62,8 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
                                          std::vector<ItemPlace> places, bool needs_majority,
                                          bool needs_knowledge) {
   if (is_busy()) return std::nullopt;
-  const RequestId id =
-      reads_.Begin(ref, levels, session, now, std::move(places), needs_majority, needs_knowledge);
-  if (!repair_.horizons().empty()) FailReadsIfBehind(ref);
-  return id;
-}
-
-// If this replica rebuilds and is behind the horizon, it may still hold deleted keys. Its gateway
-// may have sent the command here without knowing that. So the reads of the key's partition fail if
-// another owner is a better coordinator.
-void Node::FailReadsIfBehind(const KeyRef& ref) {
-  const Partition partition = PartitionOfKey(ref.key);
-  if (store_.Owns(partition) && !store_.IsComplete(partition) &&
-      repair_.horizons().IsBehind(partition, store_.vnodes().Of(partition).received) &&
-      routing_.NearestOwnerOf(ref) != options_.self)
-    reads_.FailIn(PartitionSet().set(partition));
+  return reads_.Begin(ref, levels, session, now, std::move(places), needs_majority,
+                      needs_knowledge);
 }
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
@@ -321,13 +308,6 @@ void Node::Route(NodeId from, const M& message, Time now) {
                   repair_);
     }
   }
-}
-
-// An owner that was silent when the read began may be a better coordinator now.
-void Node::On(NodeId from, const ReadReply& message, Time now) {
-  const auto ref = repair_.horizons().empty() ? std::nullopt : reads_.KeyOf(message);
-  if (ref) FailReadsIfBehind(*ref);
-  reads_.On(from, message, now);
 }
 
 // Handles the answer to a copy. The request id tells whether the RegionStream, the delivery of

@@ -182,14 +182,12 @@ class Node {
   bool is_busy() const { return requests_under_way() >= options_.max_requests; }
   void NoteStatus(bool in_cluster, const Ownership& ownership);
   void RestartMoved(Time now);
-  void FailReadsIfBehind(const KeyRef& ref);
   template <typename M>
   bool MustWaitForQuiet(const M& message);
   void WorkInQuiet(Time now);
   void FollowTeams(Time now);
   template <typename M>
   void Route(NodeId from, const M& message, Time now);
-  void On(NodeId from, const ReadReply& message, Time now);
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Stored& message, Time now);
   void On(NodeId from, const Together& message, Time now);
@@ -244,7 +242,7 @@ class Node {
       options_.regions};
   Routing routing_{context_,
                    {repair_.copies(), choice_, repair_.collector(), regions_, joins_slots_}};
-  Reads reads_{context_, epochs_, options_.read};
+  Reads reads_{context_, routing_, repair_.horizons(), epochs_, options_.read};
   Writes writes_{context_, {routing_, epochs_, repair_, leases_, teams_, regions_}, options_.write};
   Listings listings_{context_, routing_, epochs_, options_.read};
   CopiesWaits waits_{context_, routing_, options_.wait, options_.has_disk};

@@ -31,7 +31,8 @@ constexpr uint64_t kMostAttemptsForRebuilding = 3;
 
 }  // namespace
 
-Reads::Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Options& options)
+Reads::Reads(const NodeContext& context, const Routing& routing, const Horizons& horizons,
+             EpochGate& epochs, const ReadQuorum::Options& options)
     : self_(context.self),
       store_(context.store),
       ring_(context.ring),
@@ -40,6 +41,8 @@ Reads::Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Op
       turn_(context.turn),
       numbers_(context.numbers),
       statistics_(context.statistics),
+      routing_(routing),
+      horizons_(horizons),
       epochs_(epochs),
 
       options_(options) {}
@@ -65,7 +68,11 @@ RequestId Reads::Begin(const KeyRef& ref, const Levels& levels, const Context* s
           partition);
 
   request.pages = {.failures = catch_up_.failures(), .places = std::move(places)};
-  if (!ring_.Owns(self_, partition)) NoteOwnHint(request, candidates);
+  if (!ring_.Owns(self_, partition)) {
+    NoteOwnHint(request, candidates);
+  } else if (!store_.IsComplete(partition)) {
+    NoteOldCopy(request);
+  }
   Pump(request, now);
   return request.id;
 }
@@ -153,6 +160,26 @@ void Reads::NoteOwnHint(Request& request, const Candidates& candidates) {
   request.pages.is_too_large = !told && told.error() == Refusal::kTooLarge;
 }
 
+// This replica rebuilds. If it is behind the horizon, its record may have values that the other
+// owners have deleted and forgotten. So they are asked about it, as about a hint.
+void Reads::NoteOldCopy(Request& request) {
+  if (!horizons_.IsBehind(request.partition, store_.vnodes().Of(request.partition).received))
+    return;
+  const auto own = store_.LoadContainer(request.ref(), loaded_);
+  if (!own) return;
+  request.has_old_copy = (*own)->paging || !(*own)->IsDeleted();
+  if (!(*own)->paging) NoteOldHint(request, **own);
+}
+
+// Whether the read fails because no complete owner has judged this replica's old copy. None judges
+// a large collection, since an owner is not told all pages. The copy is used unjudged only while no
+// better one can be reached.
+bool Reads::MustRefuseOldCopy(const Request& request) const {
+  if (!request.has_old_copy || (request.has_complete_answer && !request.pages.is_paged))
+    return false;
+  return store_.IsComplete(request.partition) || routing_.NearestOwnerOf(request.ref()) != self_;
+}
+
 // Adds the record of a stand-in or of a rebuilding owner to the read's OldHints. Returns true if
 // the record has new dots, which the owners have to be asked about.
 bool Reads::NoteOldHint(Request& request, const Container& record) {
@@ -216,6 +243,7 @@ void Reads::NoteOutcome(Request& request, const ReadOutcome& outcome, Time now) 
   statistics_.reads_without_owner += outcome.without_owner ? 1 : 0;
   const bool too_few = outcome.kind == ReadOutcome::Kind::kTooFew;
   statistics_.failed_reads += too_few ? 1 : 0;
+  request.failed |= !too_few && MustRefuseOldCopy(request);
   if (!too_few || !status_.owns_nothing) return table_.NoteDone(request);
   request.told_at_us = now.monotonic_us + kWordComesWithinUs;
   table_.WakeAt(request, request.told_at_us);
@@ -372,6 +400,7 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   if (!quorum.outcome() && request.attempt < kMostAttemptsForCleared &&
       DiffersInCleared(container, quorum.merged()))
     return false;
+  request.has_complete_answer |= is_owner && message.complete;
   quorum.Answered(from,
                   {.container = container,
                    .complete = message.complete,
@@ -488,6 +517,7 @@ void Reads::Restart(Request& request, Time now) {
   ++statistics_.restarted;
   request.BeginAttempt(ring_.EpochOf(request.partition));
   request.known.reset();
+  request.has_complete_answer = false;
   request.pages.failures = catch_up_.failures();
   request.quorum.Restart(CandidatesFor(request.partition), now.monotonic_us);
   Pump(request, now);

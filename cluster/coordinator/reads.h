@@ -18,6 +18,8 @@
 #include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
 #include "cluster/coordinator/request_table.h"
+#include "cluster/coordinator/routing.h"
+#include "cluster/repair/horizons.h"
 
 namespace cartwheel::cluster {
 
@@ -36,7 +38,8 @@ struct ReadDone {
 class Reads {
  public:
   // Everything that the arguments refer to must outlive this object.
-  Reads(const NodeContext& context, EpochGate& epochs, const ReadQuorum::Options& options);
+  Reads(const NodeContext& context, const Routing& routing, const Horizons& horizons,
+        EpochGate& epochs, const ReadQuorum::Options& options);
 
   // Begins a read. Node::BeginRead describes the arguments.
   RequestId Begin(const KeyRef& ref, const Levels& levels, const Context* session, Time now,
@@ -77,13 +80,15 @@ class Reads {
     PageCatchUp::Wanted pages;
     // The digest of this node's own answer. A peer with the same digest sends no container.
     std::optional<ContainerDigest> known;
-    std::unique_ptr<OldHints> old_hints;  // the stand-ins' records; nullptr if they have none
+    std::unique_ptr<OldHints> old_hints;  // the records that may be old; nullptr if there are none
     // The number of the last turn whose uncommitted changes this node's answer may show, or 0.
     uint64_t shows_turn = 0;
     int64_t told_at_us = 0;  // when to report a delayed kTooFew outcome; 0 if none
     // The read is reported with kNothingRead: this node is in no cluster, its replica is outdated,
     // or its own answer showed changes whose commit failed.
     bool failed = false;
+    bool has_old_copy = false;  // this replica is behind the horizon, and has a record of the key
+    bool has_complete_answer = false;  // another owner that is complete has answered this attempt
     bool has_repaired = false;
     IntentState intent = IntentState::kNone;
   };
@@ -93,6 +98,8 @@ class Reads {
   Candidates CandidatesFor(Partition partition) const;
   void SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen);
   void NoteOwnHint(Request& request, const Candidates& candidates);
+  void NoteOldCopy(Request& request);
+  bool MustRefuseOldCopy(const Request& request) const;
   static bool NoteOldHint(Request& request, const Container& record);
   void Pump(Request& request, Time now);
   void NoteOutcome(Request& request, const ReadOutcome& outcome, Time now);
@@ -115,6 +122,8 @@ class Reads {
   TurnState& turn_;
   RequestNumbers& numbers_;
   NodeStatistics& statistics_;
+  const Routing& routing_;
+  const Horizons& horizons_;
   EpochGate& epochs_;
 
   ReadQuorum::Options options_;

@@ -453,13 +453,14 @@ void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& mer
 }
 
 // Whether the answers for the key have to be merged into this node's record. On a node that is no
-// owner, a live record always needs the merge: the owners may have deleted the key, even though
-// their answers name no dot that this node lacks (docs/versions.md: R14).
+// complete owner, a live record always needs the merge: the owners may have deleted the key, even
+// though their answers name no dot that this node lacks (docs/versions.md: R14).
 bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
   const cluster::KeyRef& ref = call.request.keys[key];
   const auto own = store_.LoadContainer(ref, loaded_);
-  return !own || !KnowsAll(**own, call.reads.MergedOf(key)) ||
-         (!store_.Owns(ref) && !(*own)->IsDeleted());
+  if (!own || !KnowsAll(**own, call.reads.MergedOf(key))) return true;
+  const bool is_complete_owner = store_.Owns(ref) && store_.IsComplete(call.PartitionOf(key));
+  return !is_complete_owner && !(*own)->IsDeleted();
 }
 
 // Whether one of the call's keys is open, and the call would merge answers into that key or show

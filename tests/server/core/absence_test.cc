@@ -177,26 +177,6 @@ TEST_F(AbsenceAmongFive, AStandInLetsItsRecordsGo) {
   EXPECT_EQ(At(2).server().parts().replica.counts(0).keys, 30U);
 }
 
-// With another owner lost, the answer of the one that rebuilds is needed for R.
-TEST_F(AbsenceAmongFive, NoOtherNodeShowsADeletedKeyWhileOnlyOneOwnerIsComplete) {
-  for (int i = 0; i < 30; ++i) Run(0, "SADD {k}" + std::to_string(i) + " old");
-  cluster_.CutOff(nodes_[2]);
-  DeleteMany();
-  cluster_.Advance(kForgotten);
-  cluster_.CutOff(nodes_[1]);
-  for (const size_t node : {0, 3, 4}) cluster_.Heal(nodes_[2], nodes_[node]);
-  cluster_.Settle();
-  ASSERT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
-  int number = 0;
-  for (const size_t node : {0, 3, 4}) {
-    for (const std::string other : {"a", "b", "c", "d", "e", "f"}) {
-      const std::string line = "SUNION " + other + " {k}" + std::to_string(number++);
-      EXPECT_EQ(Run(node, line, "reader"), "(empty array)") << node << ": " << line;
-    }
-  }
-  EXPECT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
-}
-
 TEST_F(AbsenceAmongFive, StandInsKeepTheOnlyCopies) {
   for (const size_t owner : {0, 1, 2}) cluster_.CutOff(nodes_[owner]);
   for (int i = 0; i < 30; ++i) ASSERT_EQ(Run(3, "SET {k}" + std::to_string(i) + " v"), "OK");
@@ -206,6 +186,84 @@ TEST_F(AbsenceAmongFive, StandInsKeepTheOnlyCopies) {
   for (const size_t owner : {0, 1, 2})
     EXPECT_EQ(At(owner).server().parts().replica.counts(0).keys, 30U);
 }
+
+// Node 2 is back and rebuilds, with sets that the other owners have deleted and forgotten. The
+// parameter says whether node 1 is lost, so that a read needs the answer of node 2 for R.
+class OldCopies : public Absence, public testing::WithParamInterface<bool> {
+ protected:
+  OldCopies() : Absence(5) {}
+
+  void SetUp() override {
+    for (int i = 0; i < 30; ++i) Run(0, "SADD " + Key(i) + " old");
+    for (const std::string& other : kOthers)
+      Run(0, "SADD {k}large" + other + NumberedItems(0, 2000));
+    cluster_.CutOff(nodes_[2]);
+    DeleteMany();
+    for (const std::string& other : kOthers) Run(0, "DEL {k}large" + other);
+    cluster_.Advance(kForgotten);
+    ASSERT_THAT(StoreKeysOf(At(0), Keyspace::kData), IsEmpty());
+    if (GetParam()) cluster_.CutOff(nodes_[1]);
+    if (!GetParam()) cluster_.Heal(nodes_[2], nodes_[1]);
+    for (const size_t node : {0, 3, 4}) cluster_.Heal(nodes_[2], nodes_[node]);
+    cluster_.Settle();
+    ASSERT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
+  }
+  // The rebuild would have removed the old copies.
+  void TearDown() override { EXPECT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U); }
+
+  static std::string Key(int number) { return "{k}" + std::to_string(number); }
+
+  // Keys of other slots, with which a command can run at any node.
+  const std::vector<std::string> kOthers = {"a", "b", "c", "d", "e", "f"};
+};
+
+TEST_P(OldCopies, NoNodeShowsThem) {
+  int number = 0;
+  for (const size_t node : {0, 2, 3, 4}) {
+    for (const std::string& other : kOthers) {
+      const std::string line = "SUNION " + other + " " + Key(number++);
+      EXPECT_EQ(Run(node, line, "reader"), "(empty array)") << node << ": " << line;
+    }
+  }
+}
+
+// Node 3 reaches no owner but node 2, which then has to run its writes.
+TEST_P(OldCopies, NoWriteRestsOnThem) {
+  for (const size_t owner : {0, 1}) cluster_.Cut(nodes_[3], nodes_[owner]);
+  EXPECT_EQ(Run(3, "SADD {k}0 old", "writer"), "(integer) 1");
+  EXPECT_EQ(Run(3, "SREM {k}1 old", "writer"), "(integer) 0");
+  EXPECT_EQ(Run(3, "DEL {k}2", "writer"), "(integer) 0");
+  EXPECT_EQ(Run(3, "INCR {k}3", "writer"), "(integer) 1");
+  EXPECT_THAT(Run(3, "SADD {k}largea m0", "writer"), HasSubstr("CLUSTERDOWN"));
+}
+
+// A read repairs only when it awaits no more answers. This one still awaits node 3.
+TEST_P(OldCopies, NoWriteRestsOnThemBeforeItsReadHasRepaired) {
+  for (const size_t owner : {0, 1}) cluster_.Cut(nodes_[4], nodes_[owner]);
+  for (const size_t slow : {0, 3}) cluster_.Stall(nodes_[slow]);
+  At(4).Receive("writer", "SADD {k}0 old\r\n");
+  cluster_.Advance(kSecond / 50);
+  cluster_.Resume(nodes_[0]);
+  cluster_.Resume(nodes_[3]);
+  EXPECT_EQ(At(4).Take("writer"), ":1\r\n");
+}
+
+TEST_P(OldCopies, ALargeOneIsRefusedAtItsOwnNode) {
+  for (const std::string& other : kOthers) {
+    EXPECT_THAT(Run(2, "SUNION " + other + " {k}large" + other, "reader"),
+                HasSubstr("CLUSTERDOWN"));
+  }
+}
+
+TEST_P(OldCopies, NoOtherNodeShowsALargeOne) {
+  for (size_t i = 0; i < kOthers.size(); ++i) {
+    const std::string line = "SUNION " + kOthers[i] + " {k}large" + kOthers[i];
+    EXPECT_EQ(Run(i % 2 == 0 ? 3 : 0, line, "reader").substr(0, 80), "(empty array)") << line;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(WithOwners, OldCopies, testing::Bool(),
+                         [](const auto& info) { return info.param ? "OneLost" : "AllThere"; });
 
 }  // namespace
 }  // namespace cartwheel::server::absence_test
