@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/members/own_absence.h"
 #include "server/text/text.h"
 #include "tests/sim/caller.h"
 
@@ -477,7 +478,8 @@ class World {
     AwaitHealth();
   }
 
-  // A connection's node loses the owners that have its write, and meets the one that has not.
+  // A connection's node loses the owners that have its write, and meets the one that has not. That
+  // owner refuses all reads while it waits for its links, so the later reads come after that time.
   void LoseOwners() {
     const std::string key = Key('S');
     const std::vector<Host> nodes = OwnersAndOthers(key);
@@ -490,7 +492,7 @@ class World {
     for (const Host other : nodes) Cut(nodes.back(), other);
     cluster_.network().Heal(nodes.back(), nodes[2]);
     for (int i = 0; has_written && i < 3; ++i) {
-      Wait(3 * kSecond);
+      Wait(3 * kSecond + (i == 1 ? cluster::OwnAbsence::kLinksReturnWithinUs : 0));
       Compare(caller, in_model, i == 1 ? Words{"MGET", key, key} : Words{"GET", key});
     }
     cluster_.network().Heal();
