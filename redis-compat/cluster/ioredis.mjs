@@ -15,7 +15,8 @@ if (mode === 'death') {
 
 await step('cluster/connect', async () => {
   await eventually(() => cluster.status === 'ready');
-  equal(cluster.nodes('master').length, nodes.length);
+  equal(cluster.nodes('master').length, Number(process.env.COMPAT_PRIMARIES ?? nodes.length));
+  equal(cluster.nodes('all').length, nodes.length);
 });
 await step('cluster/set-get', async () => {
   for (let i = 0; i < 300; ++i) equal(await cluster.set(`i:${i}`, `v${i}`), 'OK');

@@ -63,8 +63,9 @@ def _ioredis(nodes, network, addresses):
     if (not os.path.isdir(os.path.join(COMPAT, "node_modules", "ioredis")) or not shutil.which("node")
             or not _in_container(nodes, network, {}, "node", "--version", mounts=mounts).startswith("v")):
         return "no ioredis: redis-compat/setup installs it"
-    output = _in_container(nodes, network, _environment("ioredis", addresses), "node", "/compat/cluster/ioredis.mjs",
-                           "steps", mounts=mounts)
+    # The compose file sets no cluster-client-port, so ioredis is told one primary (docs/clients.md).
+    environment = _environment("ioredis", addresses) | {"COMPAT_PRIMARIES": "1"}
+    output = _in_container(nodes, network, environment, "node", "/compat/cluster/ioredis.mjs", "steps", mounts=mounts)
     return _steps("ioredis", output)
 
 
