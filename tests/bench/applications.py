@@ -116,26 +116,37 @@ def name_of(program: str) -> str:
     return f"{version.split()[0]} {number[1]}" if number else os.path.basename(program)
 
 
+def peers_of(options: argparse.Namespace) -> list[str]:
+    return options.beside or [path for path in map(shutil.which, ("valkey-server", "redis-server")) if path]
+
+
+def start(name: str, command: list[str], stack: contextlib.ExitStack) -> Server:
+    server = Server(name, command)
+    stack.callback(server.stop)
+    return server
+
+
+def alone(name: str, command: list[str], stack: contextlib.ExitStack) -> System:
+    server = start(name, command, stack)
+    return System(name, [server], [server.port])
+
+
+def start_ones(options: argparse.Namespace, stack: contextlib.ExitStack) -> list[System]:
+    settings = shlex.split(options.redis_options)
+    return [alone(ONE, [options.server], stack),
+            *(alone(name_of(peer), [peer, *settings], stack) for peer in peers_of(options))]
+
+
 def start_systems(options: argparse.Namespace, stack: contextlib.ExitStack) -> tuple[list[System], list[System]]:
     """Returns the systems of one server, and those of three. Cartwheel is the first of each."""
-    def start(name: str, command: list[str]) -> Server:
-        server = Server(name, command)
-        stack.callback(server.stop)
-        return server
-
-    def alone(name: str, command: list[str]) -> System:
-        server = start(name, command)
-        return System(name, [server], [server.port])
-
-    peers = options.beside or [path for path in map(shutil.which, ("valkey-server", "redis-server")) if path]
-    settings = shlex.split(options.redis_options)
-    ones = [alone(ONE, [options.server]), *(alone(name_of(peer), [peer, *settings]) for peer in peers)]
+    ones = start_ones(options, stack)
+    peer, settings = peers_of(options)[0], shlex.split(options.redis_options)
     cluster = cartwheel_cluster(options.server)
     stack.callback(cluster.stop)
-    replicated = alone(f"{name_of(peers[0])}, 2 replicas", [peers[0], *settings])
+    replicated = alone(f"{name_of(peer)}, 2 replicas", [peer, *settings], stack)
     follow = ["--replicaof", "127.0.0.1", str(replicated.ports[0])]
     replicated.servers[0].call("CONFIG", "SET", "repl-diskless-sync-delay", "0")
-    replicated.servers += [start("replica", [peers[0], *settings, *follow]) for _ in range(2)]
+    replicated.servers += [start("replica", [peer, *settings, *follow], stack) for _ in range(2)]
     deadline = time.monotonic() + 60
     while (replicated.servers[0].call("INFO", "replication").count("state=online") < 2 or
            any(server.call("SET", "ready", "1") != "OK" for server in cluster.servers)):
@@ -164,6 +175,12 @@ def median_costs(systems: list[System], workload: Workload | JobQueue, options: 
     return {name: statistics.median(costs) for name, costs in runs.items()}
 
 
+def memory_of(data: Data, options: argparse.Namespace) -> list[float]:
+    """Measures new servers: in used ones, the data would fill memory that earlier work has left free."""
+    with contextlib.ExitStack() as stack:
+        return [system.fill(data) for system in start_ones(options, stack)]
+
+
 def run(ones: list[System], threes: list[System], workloads: list[Workload | JobQueue],
         options: argparse.Namespace) -> None:
     systems = ones + threes
@@ -175,7 +192,9 @@ def run(ones: list[System], threes: list[System], workloads: list[Workload | Job
     print_head(["CPU us/op", "pipeline", *(system.name for system in systems)])
     for workload in workloads:
         if workload.data.fill and workload.data not in memory:
-            memory[workload.data] = [system.fill(workload.data) for system in systems][:len(ones)]
+            memory[workload.data] = memory_of(workload.data, options)
+            for system in systems:
+                system.fill(workload.data)
         costs = median_costs(systems, workload, options)
         print_row([workload.name, str(workload.pipeline),
                    *(f"{costs[system.name]:.1f}" if system.name in costs else "" for system in systems)])

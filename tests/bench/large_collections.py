@@ -50,20 +50,33 @@ def beside(ours: float, others: dict[str, float], unit: str) -> str:
     return f"{ours:6.2f} {unit}" + "".join(f" | {name} {each:6.2f}, ratio {ours / each:.2f}" for name, each in others.items())
 
 
-def commands(options: argparse.Namespace, stack: ExitStack) -> None:
+def start_servers(options: argparse.Namespace, stack: ExitStack) -> list[Server]:
     servers = []
     for name, program in [("cartwheel", options.server)] + [(os.path.basename(p), p) for p in options.beside or ["redis-server"]]:
         servers.append(start(name, program))
         stack.callback(servers[-1].stop)
         servers[-1].call("CONFIG", "SET", "auto-aof-rewrite-percentage", "0")
+    return servers
+
+
+def bytes_per_item(server: Server, key: str) -> float:
+    before = int(server.info("used_memory_dataset"))
+    fill(server, key, MEMBERS)
+    server.call("ZRANK", "z", f"{0:012}")  # builds the order index
+    return (int(server.info("used_memory_dataset")) - before) / MEMBERS
+
+
+def commands(options: argparse.Namespace, stack: ExitStack) -> None:
     for key in FILLS:
-        grown = {}
-        for server in servers:
-            before = int(server.info("used_memory_dataset"))
+        # New servers, or what the flush of an earlier collection frees would be taken from this one's figure.
+        with ExitStack() as own:
+            sizes = {server.name: bytes_per_item(server, key) for server in start_servers(options, own)}
+        print(f"memory, {FILLS[key][0]:<6}", beside(sizes.pop("cartwheel"), sizes, "B "), flush=True)
+    servers = start_servers(options, stack)
+    for server in servers:
+        for key in FILLS:
             fill(server, key, MEMBERS)
-            server.call("ZRANK", "z", f"{0:012}")
-            grown[server.name] = (int(server.info("used_memory_dataset")) - before) / MEMBERS
-        print(f"memory, {FILLS[key][0]:<6}", beside(grown.pop("cartwheel"), grown, "B "), flush=True)
+        server.call("ZRANK", "z", f"{0:012}")
     print("whole process ", beside(servers[0].memory_mib()[1], {s.name: s.memory_mib()[1] for s in servers[1:]}, "MiB"))
     for server in servers:
         server.call("LTRIM", "l", "0", str(LISTED - 1))
