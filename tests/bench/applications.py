@@ -51,6 +51,12 @@ class System:
         self._await_idle()
         return self._memory_mib() - before
 
+    def rewrite_logs(self) -> None:
+        """Else a workload could pay for a rewrite that earlier ones have made due, and each replica in another run."""
+        for server in self.servers:
+            server.call("BGREWRITEAOF")
+        self._await_idle()
+
     def measure(self, workload: Workload | JobQueue, milliseconds: int) -> float | None:
         """Returns the microseconds of CPU for one operation, or None if the system lacks the command."""
         if isinstance(workload, JobQueue):
@@ -195,6 +201,8 @@ def run(ones: list[System], threes: list[System], workloads: list[Workload | Job
             memory[workload.data] = memory_of(workload.data, options)
             for system in systems:
                 system.fill(workload.data)
+        for peer in ones[1:] + threes[1:]:
+            peer.rewrite_logs()
         costs = median_costs(systems, workload, options)
         print_row([workload.name, str(workload.pipeline),
                    *(f"{costs[system.name]:.1f}" if system.name in costs else "" for system in systems)])
