@@ -52,7 +52,7 @@ class System:
         return self._memory_mib() - before
 
     def rewrite_logs(self) -> None:
-        """Else a workload could pay for a rewrite that earlier ones have made due, and each replica in another run."""
+        """Keeps the next workload from paying for a rewrite that earlier workloads have made due."""
         for server in self.servers:
             server.call("BGREWRITEAOF")
         self._await_idle()
