@@ -123,7 +123,7 @@ constexpr Option kOptions[] = {
      "the largest clients are disconnected, but none with CLIENT NO-EVICT."},
     {"lua-time-limit", kNetwork, kAnyTime, Int64{&Config::lua_time_limit, 0, kMaxInt},
      "Milliseconds after which a script no longer holds up other clients, which get -BUSY until it "
-     "ends or SCRIPT KILL ends it; 0 for never."},
+     "ends or SCRIPT KILL ends it; 0 for never. Its other name is busy-reply-threshold."},
 
     {"aclfile", kSecurity, kAtStart, TextField{&Config::aclfile, kPath},
      "A file of `user NAME RULE ...` lines, for the start, ACL LOAD and ACL SAVE. Without it, such "
@@ -449,12 +449,12 @@ constexpr Option kOptions[] = {
      "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},
     {"dyn-decide-locally", kCluster, kAnyTime, BoolField{&Config::dyn_decide_locally},
      "SET NX, pops, transactions and scripts are decided in the client's region, not in the home "
-     "region. Clients in two regions can then get the same lock or item. All members of a cluster "
-     "take it over."},
+     "region. Clients in two regions can then get the same lock or item. In a cluster, CONFIG SET "
+     "sets it on the members that are linked at that time."},
     {"dyn-write-in-home", kCluster, kAnyTime, BoolField{&Config::dyn_write_in_home},
      "All writes run in the home region, so that they have one order, as on one Redis. Other "
-     "regions then wait a round trip for each, and take none during a cut. All members of a "
-     "cluster take it over."},
+     "regions then wait a round trip for each, and take none during a cut. In a cluster, CONFIG "
+     "SET sets it on the members that are linked at that time."},
     {"dyn-read-only", kCluster, kAnyTime, BoolField{&Config::dyn_read_only},
      "Refuse all writes with READONLY, as after DYN.EXPORT CUTOVER. All members of a cluster take "
      "the value that was set last."},

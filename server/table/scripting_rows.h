@@ -228,7 +228,9 @@ inline constexpr Command kScriptingRows[] = {
      .summary = "Ends the script that runs for longer than lua-time-limit.",
      .tips = "request_policy:all_shards response_policy:one_succeeded",
      .support = Command::Support::kDifferent,
-     .note = "Also one that has written: nothing of it happens. Redis answers -UNKILLABLE then."},
+     .note = "Also ends a script that has written, and none of its changes happen. Only a script "
+             "that has called FLUSHDB or FLUSHALL, or has written and then called KEYS, SCAN, "
+             "RANDOMKEY or DBSIZE, gets -UNKILLABLE. In Redis every script that has written does."},
     {.name = "script|load",
      .arity = 3,
      .flags = kNoScript | kStale,
