@@ -229,8 +229,9 @@ inline constexpr Command kScriptingRows[] = {
      .tips = "request_policy:all_shards response_policy:one_succeeded",
      .support = Command::Support::kDifferent,
      .note = "Also ends a script that has written, and none of its changes happen. Only a script "
-             "that has called FLUSHDB or FLUSHALL, or has written and then called KEYS, SCAN, "
-             "RANDOMKEY or DBSIZE, gets -UNKILLABLE. In Redis every script that has written does."},
+             "that has called FLUSHDB, FLUSHALL, DYN.SET or DYN.DEL, or has written and then "
+             "called DYN.GET or the like, gets -UNKILLABLE. In Redis every script that has written "
+             "does."},
     {.name = "script|load",
      .arity = 3,
      .flags = kNoScript | kStale,
