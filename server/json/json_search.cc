@@ -170,7 +170,8 @@ bool JsonSearch::Compare(JsonFilter::Kind kind, const JsonNode& a, const JsonNod
                     : (order < 0) == (kind == kAtMost || kind == kLess);
 }
 
-// RE2 takes at most the size of its program for each byte.
+// RE2 takes at most the size of its program for each byte. Its later versions take
+// Abseil's string_view, which Debian builds without a conversion from std::string_view.
 bool JsonSearch::Matches(std::string_view text, std::string_view pattern) {
   constexpr size_t kMostKept = 16;
   if (patterns_ == nullptr) patterns_ = std::make_unique<Patterns>();
@@ -180,7 +181,8 @@ bool JsonSearch::Matches(std::string_view text, std::string_view pattern) {
     if (patterns_->size() == kMostKept) patterns_->clear();
     RE2::Options options(RE2::Quiet);
     options.set_max_mem(1 << 20);
-    found = patterns_->try_emplace(std::string(pattern), pattern, options).first;
+    const std::string source(pattern);
+    found = patterns_->try_emplace(source, source, options).first;
     document_.Spend(10 * static_cast<uint64_t>(std::max(found->second.ProgramSize(), 0)));
   }
   const RE2& compiled = found->second;
@@ -188,7 +190,7 @@ bool JsonSearch::Matches(std::string_view text, std::string_view pattern) {
     document_.Fail({"SYNTAXERR", "bad regular expression: " + compiled.error().substr(0, 100)});
   return compiled.ok() &&
          document_.Spend(text.size() * static_cast<uint64_t>(compiled.ProgramSize()) / 64) &&
-         RE2::PartialMatch(text, compiled);
+         RE2::PartialMatch({text.data(), text.size()}, compiled);
 }
 
 void DropRepeats(JsonNodes& nodes) {
