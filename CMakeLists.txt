@@ -3,7 +3,7 @@
 # Folder = namespace = target; the link lines below are the architecture diagram:
 #   resp <- server,  storage <- cluster <- server,  and nothing else.
 cmake_minimum_required(VERSION 3.25)
-project(cartwheel VERSION 0.4.0 LANGUAGES C CXX)
+project(cartwheel VERSION 0.5.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -37,6 +37,8 @@ list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/.ci/compile)
 include(.ci/units.cmake)
 
 add_compile_options(-Wall -Wextra -Wpedantic $<$<BOOL:${CARTWHEEL_WERROR}>:-Werror> -fno-omit-frame-pointer)
+# Nodes on Arm must compute what nodes on x86-64 do. There a char has no sign, and a * b + c is rounded only once.
+add_compile_options(-fsigned-char -ffp-contract=off)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-restrict)  # GCC bug 105651: std::string's own insert
   if(CARTWHEEL_UNITY)
@@ -85,7 +87,10 @@ find_library(LZF_LIBRARY lzf REQUIRED)
 find_library(ROARING_LIBRARY roaring REQUIRED)
 # The archive, as the shared library would bring another Lua. Its calls of Lua find LuaJIT's.
 find_library(CJSON_LIBRARY liblua5.1-cjson.a REQUIRED)
-find_path(BOOST_INCLUDE boost/container/small_vector.hpp REQUIRED)  # headers only
+find_package(Boost 1.81 CONFIG)  # headers only
+if(NOT Boost_FOUND)
+  message(FATAL_ERROR "Cartwheel needs Boost 1.81 or later. On Debian 12 that is libboost1.81-dev, not libboost-dev.")
+endif()
 
 file(GLOB RESP_SOURCES CONFIGURE_DEPENDS resp/*.cc)
 file(GLOB STORAGE_SOURCES CONFIGURE_DEPENDS storage/*.cc)
@@ -115,7 +120,7 @@ cartwheel_sources(cluster ${CLUSTER_SOURCES})
 cartwheel_precompile(cluster)
 target_link_libraries(cluster PUBLIC storage PRIVATE PkgConfig::XXHASH PkgConfig::CRYPTO ${ROARING_LIBRARY})
 target_compile_definitions(cluster PRIVATE XXH_INLINE_ALL)  # most of its inputs are a few words
-target_include_directories(cluster SYSTEM PUBLIC ${BOOST_INCLUDE})
+target_include_directories(cluster SYSTEM PUBLIC ${Boost_INCLUDE_DIRS})
 
 add_library(server STATIC ${PROJECT_BINARY_DIR}/page_files.cc)
 cartwheel_sources(server ${SERVER_SOURCES})

@@ -10,7 +10,7 @@ DOCKER_BUILD_ARGS ?=
 DOCKER_IMAGE ?= cartwheel
 
 BUILD_PACKAGES := g++ cmake ninja-build pkg-config ccache libuv1-dev liblmdb-dev libxxhash-dev \
-  libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev libroaring-dev libssl-dev \
+  libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev@1.81 libroaring-dev libssl-dev \
   libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev libre2-dev
 RUN_PACKAGES := redis-tools
 TEST_PACKAGES := openssl iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools python3-redis libfaketime

@@ -28,16 +28,22 @@ set(SOURCES_ALONE
   storage/checksum.cc)  # its macros
 
 # The SLP vectorizer of g++ 12 miscompiles a loop that a coroutine resumes in: a std::vector gets undefined pointers.
-# That loop also crashes, even without the vectorizer, if a profile and the linker optimise it.
-set(SOURCES_WITH_COROUTINES "^server/(spanning/|tags/|core/spanning_)")
-function(cartwheel_options_of file path)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND path MATCHES "${SOURCES_WITH_COROUTINES}")
-    set(options -fno-tree-slp-vectorize)
+# No later version is known to be right. The option stands behind a packager's CXXFLAGS, so it wins.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  add_compile_options(-fno-tree-slp-vectorize)
+endif()
+
+# That loop also crashes, even without the vectorizer, if a profile and the linker optimise it. So a file is kept from
+# both if its source has a coroutine, and from the precompiled header, which is made for both.
+# tests/platforms/coroutines.py finds a coroutine that escapes, such as one in a header.
+function(cartwheel_options_of file source)
+  file(STRINGS ${source} coroutine REGEX "co_(await|return|yield)" LIMIT_COUNT 1)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT coroutine STREQUAL "")
+    set(options -fno-lto)
     if(CARTWHEEL_PROFILE STREQUAL use)
-      list(APPEND options -fno-lto -fno-profile-use)
-      set_source_files_properties(${file} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+      list(APPEND options -fno-profile-use)
     endif()
-    set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "${options}")
+    set_source_files_properties(${file} PROPERTIES COMPILE_OPTIONS "${options}" SKIP_PRECOMPILE_HEADERS ON)
   endif()
 endfunction()
 
@@ -48,7 +54,7 @@ function(cartwheel_sources target)
     file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${source})
     if(NOT CARTWHEEL_UNITY OR path IN_LIST SOURCES_ALONE)
       target_sources(${target} PRIVATE ${source})
-      cartwheel_options_of(${source} ${path})
+      cartwheel_options_of(${source} ${source})
       continue()
     endif()
     cmake_path(GET path PARENT_PATH folder)
@@ -59,7 +65,7 @@ function(cartwheel_sources target)
       endif()
     endforeach()
     list(APPEND units ${unit})
-    cartwheel_options_of(${PROJECT_BINARY_DIR}/units/${unit}${target}.cc ${path})
+    cartwheel_options_of(${PROJECT_BINARY_DIR}/units/${unit}${target}.cc ${source})
     # The path is relative, so that the compiler cache serves the unit in any checkout.
     string(APPEND text_of_${unit} "#include \"${path}\"\n")
   endforeach()
