@@ -81,7 +81,6 @@ enum class Mutation : uint8_t {
   kConfirmsAnyEpoch,      // L1: answers of other epochs count
   kSkipsLeaver,           // L1: a move ends before the departing owner has heard of it
   kDecidesUnread,         // L5: the decider may lack writes that the other owners know
-  kLogFencesNoRelease03,  // L5: a coordinator of 0.3 goes on beside the log
   kCountsOneSide,         // L5: one of a move's two majorities is enough
   kSaysNoAtOnce,          // L5: a "no" may rest on what only the decider has
   kHandsOverNoTerm,       // L6: a new team's terms may be below those of the former one
@@ -218,7 +217,6 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "anyepoch",
     "leaver",
     "unread",
-    "log-fences-no-0.3",
     "oneside",
     "unconfirmed",
     "hands-over-no-term",

@@ -10,11 +10,9 @@ std::string_view Describe(Refusal refusal) {
     case Refusal::kRebuilding: return "rebuilding its data";
     case Refusal::kBusy: return "busy, or not ready yet";
     case Refusal::kFailed: return "its disk failed or its record is damaged";
-    case Refusal::kClockAhead: return "the copy's clock is ahead of its own";
     case Refusal::kStale: return "asked under owners that are others by now";
     case Refusal::kNeedsWhole: return "it needs the whole copy";
     case Refusal::kTooLarge: return "the collection is too large to be sent at once";
-    case Refusal::kLaterTerm: return "another owner decides by now";
   }
   return "unknown";
 }

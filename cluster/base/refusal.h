@@ -14,14 +14,15 @@ enum class Refusal : uint8_t {
   kRebuilding = 3,  // the replica is rebuilding, and cannot serve this request until it is done
   kBusy = 4,        // the node cannot serve the request now, for example because it is leaving
   kFailed = 5,      // the node's disk has failed, or its record of the key is damaged
-  // The copy's time is far ahead of the replica's clock. Only earlier releases send this refusal.
-  kClockAhead = 6,
   kStale = 7,       // the replica knows a later epoch of the partition than the sender does
   kNeedsWhole = 8,  // the replica lacks the data that a delta builds on, and needs the whole copy
   kTooLarge = 9,    // the collection is too large to be sent at once
-  kLaterTerm = 10,  // the replica has promised a later term than the term of the decision
 };
-inline constexpr Refusal kLastRefusal = Refusal::kLaterTerm;
+
+// Earlier releases have used the numbers 6 and 10.
+constexpr bool IsKnown(Refusal refusal) {
+  return refusal <= Refusal::kTooLarge && refusal != Refusal{6};
+}
 
 // Returns a few words that describe the refusal, for messages to operators.
 std::string_view Describe(Refusal refusal);

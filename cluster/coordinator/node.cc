@@ -361,13 +361,6 @@ void Node::On(NodeId from, const Together& message, Time now) {
   service_.EndBlock(block);
 }
 
-void Node::On(NodeId from, const AskPromise& message, Time now) {
-  const auto verdict = epochs_.Admit(from, message, ring_.EpochOf(message.partition), now);
-  if (verdict == EpochGate::Verdict::kServe) release_03_.On(from, message);
-  if (verdict == EpochGate::Verdict::kStale)
-    peers_.Send(from, TellPromise{message.partition, message.term, kNoTerm, Refusal::kStale});
-}
-
 void Node::On(NodeId from, const TeamTalk& message, Time now) {
   if (teams_.On(from, message, now) > ring_.epoch()) epochs_.NoteAhead(from);
   FollowTeams(now);

@@ -31,7 +31,6 @@
 #include "cluster/coordinator/routing.h"
 #include "cluster/coordinator/verifier.h"
 #include "cluster/coordinator/writes.h"
-#include "cluster/decision/release_03.h"
 #include "cluster/decision/teams.h"
 #include "cluster/members/gossip.h"
 
@@ -191,12 +190,8 @@ class Node {
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Stored& message, Time now);
   void On(NodeId from, const Together& message, Time now);
-  void On(NodeId from, const AskPromise& message, Time now);
   void On(NodeId from, const TeamTalk& message, Time now);
   void On(NodeId from, const TellHorizons& message, Time now);
-  // A node of release 0.3 reports a term that it has promised. This is ignored: the team's log
-  // learns of such a promise when that node refuses one of the log's messages.
-  void On(NodeId /*from*/, const TellPromise& /*message*/, Time /*now*/) {}
   void On(NodeId from, const Standing& message, Time now);
   void On(NodeId from, const RebuildingReplicas& message, Time now);
   void On(NodeId from, const AskFormer& message, Time now);
@@ -235,7 +230,6 @@ class Node {
       {options_.self, store_, ring_, peers_, repair_.copies(), standings_, choice_,
        repair_.collector(), repair_.anti_entropy(), repair_.delivery(), quiet_, statistics_},
       options_.teams};
-  Release03 release_03_{options_.self, store_, ring_, peers_, repair_.collector(), teams_};
   Regions regions_{
       {store_, ring_, peers_, choice_, repair_.collector(), repair_.absences(), repair_.delivery()},
       options_.self,
@@ -246,7 +240,7 @@ class Node {
   Writes writes_{context_, {routing_, epochs_, repair_, leases_, teams_, regions_}, options_.write};
   Listings listings_{context_, routing_, epochs_, options_.read};
   CopiesWaits waits_{context_, routing_, options_.wait, options_.has_disk};
-  ReplicaService service_{context_, {disk_, epochs_, repair_, teams_, release_03_, regions_}};
+  ReplicaService service_{context_, {disk_, epochs_, repair_, teams_, regions_}};
 };
 
 }  // namespace cartwheel::cluster

@@ -65,7 +65,7 @@ bool Regions::HearsAllWriters(Partition partition, size_t w) const {
 }
 
 Rivals Regions::RivalsOf(Partition partition, size_t w) const {
-  if (peers_.status().has_release_03() || IsPlanted(Mutation::kKnowsNoRivals)) return Rivals::kNone;
+  if (IsPlanted(Mutation::kKnowsNoRivals)) return Rivals::kNone;
   if (!absences_.are_all_settled() && MissesWriters(partition, w)) return Rivals::kUnheard;
   return ring_.has_regions() ? Rivals::kFar : Rivals::kNone;
 }

@@ -41,8 +41,7 @@ class Regions {
   // of other regions, and those that only given-up owners have.
   bool HearsAllWriters(Partition partition, size_t w) const;
   // Returns which owners may change a key's expiry without knowing of a write that this node makes
-  // now (Rivals in effect.h). Returns kNone while any peer runs release 0.3, which lacks the rules
-  // for such changes (docs/versions.md: R17).
+  // now (Rivals in effect.h). docs/versions.md has the rules for such changes (R17).
   Rivals RivalsOf(Partition partition, size_t w) const;
 
   // --- The steps of a write that this node coordinates, in the order of their calls

@@ -50,20 +50,12 @@ Refusal ReplicaService::ApplyCopy(NodeId from, const Replicate& message, Partiti
                                   Time now) {
   const bool owner = ring_.Owns(self_, partition);
   if (message.hint_for == kNoNode) {
-    // A copy must name this replica's current actor, unless it has a term, as the decisions of
-    // release 0.3 have. For those, Fence below checks whether this replica may take the copy.
-    const bool is_meant =
-        message.target == store_.vnodes().ActorOf(partition) || message.term != kNoTerm;
-    if (!owner || !is_meant) return Refusal::kWrongActor;
+    if (!owner || message.target != store_.vnodes().ActorOf(partition)) return Refusal::kWrongActor;
   } else if (owner && !store_.IsComplete(partition)) {
     return Refusal::kRebuilding;
   } else if (status_.is_leaving) {
     return Refusal::kBusy;
   }
-  if (const Refusal refusal = parts_.release_03.Fence(partition, message.term);
-      refusal != Refusal::kNone)
-    return refusal;
-  if (parts_.release_03.LacksEarlier(message, partition)) return Refusal::kNeedsWhole;
   turn_.NoteUncommitted();
   if (message.wants_durable) store_.SyncNextCommit();
   if (message.dots.empty() && message.container == Container()) return Refusal::kNone;
@@ -140,11 +132,7 @@ void ReplicaService::SendAnswers(bool committed, bool durable) {
 // ---- the copies of an atomic block
 
 ReplicaService::Block ReplicaService::BeginBlock(std::span<const Message> messages) {
-  const Refusal refusal = WhyNotBlock(messages);
-  return {.refusal = refusal,
-          .of_release_03 =
-              refusal == Refusal::kNone ? parts_.release_03.WhyNotBlock(messages) : Refusal::kNone,
-          .first_answer = answers_.size()};
+  return {.refusal = WhyNotBlock(messages), .first_answer = answers_.size()};
 }
 
 // Returns why this replica refuses all copies of a block, or kNone. With a full disk it refuses all
@@ -159,14 +147,13 @@ Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
   if (parts_.disk.is_full() && std::ranges::any_of(messages, needs_room)) return Refusal::kFull;
   const auto is_for_another = [this](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);
-    return copy != nullptr && IsOfWrite(*copy) && copy->term == kNoTerm &&
-           copy->hint_for == kNoNode &&
+    return copy != nullptr && IsOfWrite(*copy) && copy->hint_for == kNoNode &&
            copy->target != store_.vnodes().ActorOf(PartitionOfKey(copy->ref.key));
   };
   if (std::ranges::any_of(messages, is_for_another)) return Refusal::kWrongActor;
   const auto needs_whole = [this](const Message& each) {
     const auto* const copy = std::get_if<Replicate>(&each);
-    return copy != nullptr && copy->is_in_place && IsOfWrite(*copy) && copy->term == kNoTerm &&
+    return copy != nullptr && copy->is_in_place && IsOfWrite(*copy) &&
            !store_.merger().FitsInPlace(copy->ref, copy->container, *copy->delta,
                                         {copy->dots.data(), copy->dots.size()});
   };
@@ -176,10 +163,8 @@ Refusal ReplicaService::WhyNotBlock(std::span<const Message> messages) {
 bool ReplicaService::Refuses(NodeId from, const Message& message, const Block& block) {
   const auto* const copy = std::get_if<Replicate>(&message);
   if (copy == nullptr) return false;
-  Refusal refusal =
+  const Refusal refusal =
       IsOfWrite(*copy) || block.refusal == Refusal::kFull ? block.refusal : Refusal::kNone;
-  if (block.of_release_03 != Refusal::kNone)
-    refusal = parts_.release_03.RefusalInBlock(*copy, block.of_release_03);
   if (refusal == Refusal::kNone) return false;
   AnswerCopy(from, copy->id, PartitionOfKey(copy->ref.key), refusal);
   return true;
@@ -199,12 +184,6 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
     peers_.Send(from, ReadReply{.id = message.id, .refusal = Refusal::kStale});
     return;
   }
-  if (const Refusal refusal = parts_.release_03.Fence(partition, message.term);
-      refusal != Refusal::kNone) {
-    peers_.SendAnyway(from, ReadReply{.id = message.id, .refusal = refusal});
-    return;
-  }
-  turn_.NoteUncommitted(message.term != kNoTerm && store_.promises().has_unstored());
   const auto container = store_.LoadContainer(message.ref, loaded_);
   ReadReply reply{.id = message.id, .complete = store_.IsComplete(partition)};
   if (!container) {
@@ -212,8 +191,7 @@ void ReplicaService::On(NodeId from, const Read& message, Time now) {
   } else {
     reply.actor = store_.vnodes().ActorOf(partition);
     reply.received = store_.vnodes().ReceivedOf(partition, message.session_dots);
-    if (store_.Owns(partition) && !peers_.status().IsOfRelease03(from))
-      reply.intent = store_.block_records().IntentOn(message.ref);
+    if (store_.Owns(partition)) reply.intent = store_.block_records().IntentOn(message.ref);
     reply.as_known =
         reply.complete && message.known && *message.known == DigestOf(**container, encoded_);
     const bool tells = !reply.as_known && (!(*container)->context.empty() || (*container)->paging);

@@ -14,7 +14,7 @@
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/regions.h"
 #include "cluster/coordinator/repair.h"
-#include "cluster/decision/release_03.h"
+#include "cluster/decision/teams.h"
 
 namespace cartwheel::cluster {
 
@@ -25,14 +25,12 @@ class ReplicaService {
     EpochGate& epochs;
     Repair& repair;
     Teams& teams;
-    Release03& release_03;
     Regions& regions;
   };
   // The state for the copies that arrived in one Together message, such as those of an atomic
   // block.
   struct Block {
-    Refusal refusal;        // why this replica takes none of the copies; kNone if it may take them
-    Refusal of_release_03;  // the same for the copies of a decision of release 0.3
+    Refusal refusal;  // why this replica takes none of the copies; kNone if it may take them
     size_t first_answer;
   };
 

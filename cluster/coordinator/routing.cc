@@ -94,7 +94,7 @@ std::vector<NodeId> Routing::OwnersInOrder(const KeyRef& ref) const {
 
 NodeId Routing::CoordinatorOf(const KeyRef& ref) const {
   const Partition partition = PartitionOfKey(ref.key);
-  const NodeId chosen = parts_.choice.Of(ring_.teams().Of(partition), ring_.HoldersOf(partition));
+  const NodeId chosen = parts_.choice.Of(ring_.teams().Of(partition));
   if (chosen == kNoNode) return NearestOwnerOf(ref, true);
   const auto is_complete = [&](NodeId node) {
     return TakesCommands(node) && parts_.copies.IsComplete(node, partition);
@@ -113,12 +113,10 @@ NodeId Routing::CoordinatorOf(const KeyRef& ref, const Levels& levels) const {
   return far ? *far : CoordinatorOf(ref);
 }
 
-// The order of a partition's holders only decides among nodes of release 0.3, which this one is
-// not.
 size_t Routing::CountCoordinated() const {
   size_t count = 0;
   for (const Team& team : ring_.teams().all()) {
-    if (parts_.choice.Of(team, {team.owners.data(), team.owners.size()}) != self_) continue;
+    if (parts_.choice.Of(team) != self_) continue;
     for (const Partition partition : ListOf(team.partitions))
       count += store_.Owns(partition) ? 1 : 0;
   }

@@ -65,8 +65,6 @@ class Routing {
   bool IsOneTeam() const;
   // As AreOfOneTeam, but whatever `joins_slots` says.
   bool HaveOneTeam(Partition one, Partition another) const;
-  // Whether a block may use keys of several teams. A node of release 0.3 would not take part.
-  bool MaySpan() const { return !peers_.status().has_release_03(); }
   // Whether this node is in the home, and all members there serve.
   bool IsAllWellAtHome() const;
 

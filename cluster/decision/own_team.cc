@@ -141,9 +141,9 @@ void OwnTeam::On(NodeId from, TeamMessage message, Time now) {
 // the deltas in the log build.
 void OwnTeam::FollowLinks() {
   const Peers& peers = context_.peers;
-  if (std::exchange(peer_changes_, peers.changes()) == peers.changes()) return;
+  if (std::exchange(peer_changes_, peers.health().changes()) == peers.health().changes()) return;
   for (const NodeId other : others_) {
-    const bool follows = peers.health().Answers(other) && !peers.status().IsOfRelease03(other);
+    const bool follows = peers.health().Answers(other);
     const auto at = std::ranges::lower_bound(linked_, other);
     if (follows == (at != linked_.end() && *at == other)) continue;
     if (!follows) {
@@ -341,14 +341,9 @@ void OwnTeam::Follow(Time now) {
   if (wants_term || election_.is_under_way()) WakeAt(now_us + context_.options.retry_us);
 }
 
-// Whether this node should take over although no decision waits here. That is so if
-// CoordinatorChoice names this node. It is also so if the choice is an owner of release 0.3 and the
-// log has unapplied entries, since that release has no log and would never get them chosen.
+// Whether this node should take over although no decision waits here.
 bool OwnTeam::IsChosenToCoordinate() const {
-  if (duties_.team.partitions.none()) return false;
-  const NodeId chosen = context_.choice.Of(duties_.team, {id_.data(), id_.size()});
-  return chosen == context_.self ||
-         (context_.peers.status().IsOfRelease03(chosen) && replica_.has_unchosen());
+  return duties_.team.partitions.any() && context_.choice.Of(duties_.team) == context_.self;
 }
 
 // Returns this node's answer to a Sounding. First it tells the log the highest term promised for

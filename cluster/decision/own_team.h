@@ -125,8 +125,8 @@ class OwnTeam {
   Duties duties_;
   const TeamId id_;
   TeamId others_;  // the other owners, without those that are gone (declared dead)
-  TeamId linked_;  // the nodes of others_ that answer, and are not of release 0.3
-  uint64_t peer_changes_ = UINT64_MAX;  // Peers::changes() when linked_ was last updated
+  TeamId linked_;  // the nodes of others_ that answer
+  uint64_t peer_changes_ = UINT64_MAX;  // PeerHealth::changes() when linked_ was last updated
   TeamReplica replica_;
   Election election_{context_, id_};
   CatchUp catch_up_{context_};

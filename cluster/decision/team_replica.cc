@@ -336,9 +336,8 @@ void TeamReplica::OweAdopted(Time now) {
     const Partition partition = PartitionOfKey(write.ref.key);
     for (const auto holders : {ring.HoldersOf(partition), ring.FarHoldersOf(partition)}) {
       for (const NodeId holder : holders) {
-        const bool follows = std::ranges::binary_search(team_, holder) &&
-                             context_.peers.health().Answers(holder) &&
-                             !context_.peers.status().IsOfRelease03(holder);
+        const bool follows =
+            std::ranges::binary_search(team_, holder) && context_.peers.health().Answers(holder);
         if (holder == context_.self || follows || ring.IsGone(holder)) continue;
         context_.store.foreign().AddHint(holder, write.ref, {write.dots.data(), write.dots.size()},
                                          now.unix_ms, write.pages);

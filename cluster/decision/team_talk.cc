@@ -148,7 +148,7 @@ std::optional<TeamMessage> DecodeTeamMessage(std::string_view bytes) {
 }
 
 void TeamWire::Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word) {
-  if (!peers_.outbox().HasRoom(to) || peers_.status().IsOfRelease03(to)) return;
+  if (!peers_.outbox().HasRoom(to)) return;
   encoded_.clear();
   AppendTeamMessage(team, epoch, word, encoded_);
   for (std::string_view rest = encoded_; !rest.empty();) {

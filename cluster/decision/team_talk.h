@@ -90,8 +90,7 @@ class TeamWire {
   explicit TeamWire(Peers& peers, size_t most_bytes_of_part = 64UL << 20)
       : peers_(peers), most_bytes_of_part_(most_bytes_of_part) {}
 
-  // Sends the message to the peer `to`. Drops it silently if the outbox for that peer has no room,
-  // or if the peer runs release 0.3.
+  // Sends the message to the peer `to`. Drops it silently if the outbox for that peer has no room.
   void Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word);
   // Collects the parts of a message. Returns the message with its last part, or nullopt before that
   // or if it is ill-formed. The message is valid until the next Take or Trim.

@@ -63,7 +63,7 @@ std::map<TeamId, Duties> Teams::DutiesByTeam() const {
 
 // Whether this node may have lost the log of a team, if it finds none on its disk. An owner stores
 // that log as soon as a move to the team begins. So if a team has partitions and no log here, this
-// node was upgraded from release 0.3 or has lost data. Its replica shows which of the two it is.
+// node has lost data, or its directory is of a release without logs. Its replica shows which.
 bool Teams::MayHaveLostLog(const Duties& duties) const {
   return !IsPlanted(Mutation::kVotesAfterLoss) &&
          std::ranges::any_of(ListOf(duties.team.partitions), [this](Partition partition) {
@@ -217,11 +217,6 @@ void Teams::NoteWrite(Partition partition, NodeId by) {
   if (team != nullptr && team->NoteWrite(partition, by)) Touch(*team);
 }
 
-OwnTeam* Teams::Touch(Partition partition) {
-  if (of_partition_[partition] != nullptr) Touch(*of_partition_[partition]);
-  return of_partition_[partition];
-}
-
 PartitionSet Teams::WithUnappliedWrites() const {
   PartitionSet partitions;
   for (const auto& [id, team] : teams_) team->replica().AddUnapplied(partitions);
@@ -297,7 +292,7 @@ void Teams::OnTime(Time now) {
   if (now_us < NextDeadline()) return;
   has_changed_store_ |= arrivals_.OnTime(now_us);
   FollowLosses(now);
-  const auto peer_changes = context_.peers.changes();
+  const auto peer_changes = context_.peers.health().changes();
   const bool has_other_links = std::exchange(peer_changes_, peer_changes) != peer_changes;
   const bool looks_at_all = has_other_links || now_us >= look_us_;
   if (looks_at_all) look_us_ = NextBeat(now_us, kLookEveryUs);
@@ -310,7 +305,7 @@ void Teams::OnTime(Time now) {
 }
 
 int64_t Teams::NextDeadline() const {
-  if (peer_changes_ != context_.peers.changes()) return 0;
+  if (peer_changes_ != context_.peers.health().changes()) return 0;
   return std::min({next_us_, look_us_, arrivals_.NextDeadline()});
 }
 

@@ -79,8 +79,8 @@ class Teams {
   // the log. The team's coordinator is told of it, unless it is `by` itself.
   void NoteWrite(Partition partition, NodeId by);
   // Returns the team that decides on the partition or hands it over, or nullptr if this node is not
-  // in that team. The team takes part in this turn's commit, so the caller may change it.
-  OwnTeam* Touch(Partition partition);
+  // in that team.
+  const OwnTeam* TeamOf(Partition partition) const { return of_partition_[partition]; }
 
   // ---- what other parts of the node have to know
 

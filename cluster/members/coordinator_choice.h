@@ -4,7 +4,6 @@
 #pragma once
 
 #include <compare>
-#include <span>
 
 #include "cluster/members/copies_known.h"
 #include "cluster/members/peers.h"
@@ -21,10 +20,8 @@ class CoordinatorChoice {
       : self_(self), peers_(peers), copies_(copies), standings_(standings) {}
 
   // Returns the owner with the least serious Drawbacks, and among equals the first in team.ranked.
-  // Returns kNoNode if no owner takes commands. But a healthy and complete owner of release 0.3 is
-  // preferred to all others. `holders` is used only to choose among such owners: it lists the nodes
-  // that hold one of the team's partitions, in the order of the owner table.
-  NodeId Of(const Team& team, std::span<const NodeId> holders) const;
+  // Returns kNoNode if no owner takes commands.
+  NodeId Of(const Team& team) const;
 
  private:
   // The reasons against an owner as the coordinator. Two Drawbacks are compared field by field, so
@@ -42,7 +39,6 @@ class CoordinatorChoice {
 
   bool TakesCommands(NodeId node) const;
   Drawbacks DrawbacksOf(NodeId node, const Team& team) const;
-  NodeId OfRelease03(const Team& team, std::span<const NodeId> holders) const;
 
   NodeId self_;
   const Peers& peers_;

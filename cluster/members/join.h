@@ -30,8 +30,8 @@
 namespace cartwheel::cluster {
 
 struct JoinRequest {
-  uint16_t oldest_protocol = kOldestProtocol;
-  uint16_t newest_protocol = kNewestProtocol;
+  Protocol oldest_protocol = kOldestProtocol;
+  Protocol newest_protocol = kNewestProtocol;
   uint64_t nonce = 0;     // a random number, which the reply repeats
   NodeId node = kNoNode;  // the asking node
   // A number that is new for each start of the asking node. The value 0 gives the request another

@@ -4,18 +4,9 @@
 #include <utility>
 
 #include "cluster/members/register_codec.h"
-#include "cluster/wire/hello.h"
+#include "cluster/wire/protocol.h"
 
 namespace cartwheel::cluster {
-
-namespace {
-
-bool SpeaksNone(const JoinRequest& request) {
-  return std::min(request.newest_protocol, kNewestProtocol) <
-         std::max(request.oldest_protocol, kOldestProtocol);
-}
-
-}  // namespace
 
 JoinReply JoinService::OnRequest(const JoinRequest& request, const std::string& from_host,
                                  int64_t now_us) {
@@ -53,11 +44,10 @@ JoinReply JoinService::OnRequest(const JoinRequest& request, const std::string& 
   reply.verdict = Verdict::kFormed;
   if (tells_as_former) {
     reply.record = EncodedRecord();
-  } else if (SpeaksNone(request)) {
+  } else if (const auto why =
+                 WhyNoCommonProtocol(request.oldest_protocol, request.newest_protocol)) {
     reply.verdict = Verdict::kRefused;
-    reply.reason = "it speaks protocol " + std::to_string(request.oldest_protocol) + " to " +
-                   std::to_string(request.newest_protocol) + ", this node " +
-                   std::to_string(kOldestProtocol) + " to " + std::to_string(kNewestProtocol);
+    reply.reason = "it " + *why;
   } else if (!is_self && request.cluster_id == reply.cluster_id) {
     Judge(request, complete, reply, now_us);
   }

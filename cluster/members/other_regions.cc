@@ -6,7 +6,7 @@ namespace cartwheel::cluster {
 
 NodeId OtherRegions::DeciderIn(const Ring::Region& region, Partition partition) const {
   const std::vector<NodeId>& holders = region.holders[partition];
-  if (const NodeId chosen = choice_.Of(region.teams.Of(partition), holders); chosen != kNoNode)
+  if (const NodeId chosen = choice_.Of(region.teams.Of(partition)); chosen != kNoNode)
     return chosen;
   const auto healthy =
       std::ranges::find_if(holders, [this](NodeId node) { return peers_.IsHealthy(node); });

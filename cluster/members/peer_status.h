@@ -2,7 +2,6 @@
 #pragma once
 
 #include <array>
-#include <boost/container/flat_set.hpp>
 #include <cstdint>
 #include <span>
 
@@ -21,7 +20,7 @@ class PeerStatus {
  public:
   explicit PeerStatus(NodeId self) : self_(self) {}
 
-  void SetPeers(std::span<const NodeId> peers);
+  void SetPeers(std::span<const NodeId> peers) { peers_.SetPeers(peers); }
   // Resets the peer's status for a new link: the peer counts as kServes, and its disk as not full,
   // until it says otherwise. `peer` must be among the peers given to SetPeers.
   void LinkUp(NodeId peer);
@@ -45,17 +44,6 @@ class PeerStatus {
   }
   void SetFull(NodeId node, bool is_full);
 
-  // Notes whether the node runs release 0.3, as its last Hello message has said. changes() grows
-  // with each call of SetOfRelease03.
-  void SetOfRelease03(NodeId node, bool is_of_it);
-  bool IsOfRelease03(NodeId node) const {
-    return has_release_03() && of_release_03_.contains(node);
-  }
-  bool has_release_03() const { return !of_release_03_.empty(); }
-  // Also true while a peer has not said its release since this node has started.
-  bool may_have_release_03() const { return !are_all_later_; }
-  uint64_t changes() const { return changes_; }
-
   // Returns the actor of the peer's replica, or an empty actor if the peer has not named one.
   ActorId ActorAt(NodeId node, Partition partition) const {
     const Said* const said = peers_.Find(node);
@@ -75,16 +63,10 @@ class PeerStatus {
     std::array<ActorId, kPartitions> actors{};
   };
 
-  void NoteReleases();
-
   NodeId self_;
   PeerTable<Said> peers_;
-  boost::container::flat_set<NodeId> of_release_03_;
-  boost::container::flat_set<NodeId> of_later_release_;
-  bool are_all_later_ = true;
   bool is_full_ = false;
   PeerPhase own_phase_ = PeerPhase::kServes;
-  uint64_t changes_ = 0;
 };
 
 }  // namespace cartwheel::cluster

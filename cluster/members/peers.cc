@@ -20,6 +20,7 @@ void Peers::SetMembers(std::span<const Member> members) {
   health_.SetPeers(peers);
   own_absence_.SetPeers(peers);
   status_.SetPeers(peers);
+  version_.SetPeers(peers);
   outbox_.SetPeers(peers);
   nudged_us_.SetPeers(peers);
   const auto own = std::ranges::find(members, self_, &Member::node);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
+#include "cluster/members/cluster_version.h"
 #include "cluster/members/outbox.h"
 #include "cluster/members/own_absence.h"
 #include "cluster/members/peer_health.h"
@@ -45,6 +46,8 @@ class Peers {
   const PeerLatency& latency() const { return latency_; }
   PeerStatus& status() { return status_; }
   const PeerStatus& status() const { return status_; }
+  ClusterVersion& version() { return version_; }
+  const ClusterVersion& version() const { return version_; }
   Outbox& outbox() { return outbox_; }
   const Outbox& outbox() const { return outbox_; }
 
@@ -64,9 +67,6 @@ class Peers {
   bool IsHealthy(NodeId node) const { return health_.Answers(node) && outbox_.HasRoom(node); }
   bool IsWell(NodeId node) const { return IsHealthy(node) && !status_.IsFull(node); }
   std::vector<NodeId> Healthy() const;
-  // Returns a number that grows whenever a peer begins or ceases to answer, or says which release
-  // it runs.
-  uint64_t changes() const { return health_.changes() + status_.changes(); }
 
   // Shortcuts to the Outbox, since nearly every part of the node sends messages.
   bool Send(NodeId node, const auto& message) { return outbox_.Send(node, message); }
@@ -95,6 +95,7 @@ class Peers {
   PeerHealth health_{latency_};
   OwnAbsence own_absence_{health_};
   PeerStatus status_{self_};
+  ClusterVersion version_;
   Outbox outbox_{options_.max_backlog_bytes};
   PeerTable<int64_t> nudged_us_;
   int64_t next_ping_us_ = 0;

@@ -130,14 +130,11 @@ MemberStates Roster::StatesOfMembers() const {
   for (const TopologyMember& member : agreed_.known().topology.members) {
     const MemberNews* const news = NewsOf(member.node);
     if (news == nullptr) continue;
-    const auto peer = peers_.find(member.node);
-    states[member.node] = {
-        .linked = IsReached(member.node),
-        .epoch = news->epoch,
-        .drained = news->drained,
-        .arrived = news->arrived,
-        .trouble = news->trouble,
-        .is_of_release_03 = peer != peers_.end() && peer->second.is_of_release_03};
+    states[member.node] = {.linked = IsReached(member.node),
+                           .epoch = news->epoch,
+                           .drained = news->drained,
+                           .arrived = news->arrived,
+                           .trouble = news->trouble};
   }
   return states;
 }

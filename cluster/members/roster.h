@@ -54,7 +54,6 @@ class Roster {
   // Sets the members that are linked but do not answer. A stopped process, for example, keeps its
   // links open.
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
-  void SetOfRelease03(NodeId node, bool is_of_it) { peers_[node].is_of_release_03 = is_of_it; }
   void ForgetPeers() { peers_.clear(); }
 
   // Returns the last news of a member, or nullptr if the member has sent none. `node` may be this
@@ -96,7 +95,6 @@ class Roster {
   struct Peer {
     bool linked = false;
     std::optional<MemberNews> news;
-    bool is_of_release_03 = false;
   };
 
   void TellNews(NodeId to);

@@ -7,7 +7,7 @@ namespace cartwheel::cluster {
 
 void Standings::Look(const Hints& hints) {
   const auto is_owed = [&hints](NodeId node) { return hints.HasAnyFor(node); };
-  if (std::exchange(peer_changes_, peers_.changes()) == peers_.changes() &&
+  if (std::exchange(peer_changes_, peers_.health().changes()) == peers_.health().changes() &&
       std::ranges::all_of(own_.behind, is_owed))
     return;
   Standing now{.without_vote = without_vote_};
@@ -40,7 +40,6 @@ void Standings::PeerUp(NodeId peer, const Hints& hints) {
 
 void Standings::TellAll() {
   for (const NodeId peer : peers_.health().Linked()) {
-    if (peers_.status().IsOfRelease03(peer)) continue;
     Standing standing = own_;
     for (const auto& [node, said] : said_) {
       if (node != self_ && Misses(node, peer)) standing.missing_receiver.push_back(node);

@@ -65,7 +65,7 @@ class Standings {
   std::vector<Partition> without_vote_;
   // The peers to which this node has delivered all its hints since they were last away.
   std::set<NodeId> caught_up_;
-  uint64_t peer_changes_ = UINT64_MAX;  // Peers::changes() at the last call of Look
+  uint64_t peer_changes_ = UINT64_MAX;  // PeerHealth::changes() at the last call of Look
 };
 
 }  // namespace cartwheel::cluster

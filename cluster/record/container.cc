@@ -193,7 +193,6 @@ Container ContainerOf(const Seen& seen) {
   container.context = seen.context;
   container.counter = seen.counter;
   container.element_counters = seen.element_counters;
-  container.decision = seen.decision;
   if (!seen.in_pages) return container;
   Paging& paging = container.paging.emplace();
   if (*seen.in_pages != Dot{}) paging.pages.emplace_back().container.context.Append(*seen.in_pages);
@@ -205,19 +204,19 @@ std::optional<Seen> SeenIn(Container container) {
     return std::ranges::any_of(counter.entries(),
                                [](const Counter::Entry& entry) { return entry.reset.number != 0; });
   };
-  if (!container.versions.empty() || !container.elements.empty() || has_resets(container.counter) ||
+  if (!container.versions.empty() || !container.elements.empty() || container.decision != 0 ||
+      has_resets(container.counter) ||
       std::ranges::any_of(container.element_counters, has_resets, &ElementCounter::counter)) {
     return std::nullopt;
   }
   if (container.paging) {
     const std::optional<Dot> in_pages = WriteInPages(container.paging->pages);
-    if (!in_pages || !container.paging->cleared.empty() || !container.element_counters.empty() ||
-        container.decision != 0)
+    if (!in_pages || !container.paging->cleared.empty() || !container.element_counters.empty())
       return std::nullopt;
     return Seen{std::move(container.context), std::move(container.counter), {}, in_pages};
   }
   return Seen{std::move(container.context), std::move(container.counter),
-              std::move(container.element_counters), std::nullopt, container.decision};
+              std::move(container.element_counters)};
 }
 
 Container Sync(const Container& a, const Container& b) {

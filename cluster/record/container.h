@@ -164,12 +164,9 @@ struct Seen {
   // Has a value if the key has pages, so that `context` is that of its root. The value is the dot
   // of the reader's last write to a page, or an empty dot if there is no such write.
   std::optional<Dot> in_pages{};
-  // This number has no effect on a write. It is here because nodes of an old release without
-  // decisions take a container's `decision` for a part of its context, and so send it in a Seen.
-  DecisionNumber decision = 0;
 
   // The counters need no check here: a counter that has entries also has dots in the context.
-  bool empty() const { return context.empty() && !in_pages && decision == 0; }
+  bool empty() const { return context.empty() && !in_pages; }
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;
 };

@@ -22,16 +22,15 @@
 //           Then in the stored form: u8 type, and the strays as a context. In a message: varint
 //           number of pages, of each: its range (page_range.h), container
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
-//           stored root. So release 0.2, which lacks these, sees that a later release wrote them
+//           stored root
 //   format 8: as 4, for a root whose cleared dots have trims, or the stored root of a document
-//   format 9: as 3, for the items of a JSON document. Release 0.3 lacks 8 and 9
+//   format 9: as 3, for the items of a JSON document
 //   u32     stored form only: RecordChecksum of all that
 //
 // Format 7 is another stored form of a long string (spliced_record.h).
 //
 // The number of the last decision is encoded as a part of the context: as an interval of the actor
-// kDeciders from 1 to that number. So a release without decisions can read such a record, and keeps
-// the number.
+// kDeciders from 1 to that number.
 //
 // Integers are little endian; varints are LEB128, in their shortest form. In the stored form an
 // actor is its number in the partition's ActorTable, as a varint. In a message it is its u64 id. A

@@ -11,7 +11,7 @@
 //
 // A place has 64 *coarse* bits, and then 64 *fine* ones, which only streams and documents use.
 // Pages are split between coarse places wherever that is possible. Such a range is stored and sent
-// as its first and its last coarse place, as in release 0.3. Any other range is the numbers 1 and
+// as its first and its last coarse place. Any other range is the numbers 1 and
 // 0, and then both parts of both places.
 #pragma once
 

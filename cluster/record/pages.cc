@@ -36,15 +36,15 @@ std::span<const Element> ElementsNear(const Elements& elements, PageRange range)
 }
 
 // Returns the place at which a page can be cut between two items, if there is one.
-std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind, Cuts allowed) {
+std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind) {
   if (before.coarse != behind.coarse) return ItemPlace(behind.coarse);
-  return before == behind || allowed == Cuts::kCoarse ? std::nullopt : std::optional(behind);
+  return before == behind ? std::nullopt : std::optional(behind);
 }
 
 // If the newest element of a list or stream was pushed at an end of the page, returns a cut between
 // that element and the older ones. Later pushes go beside the newest element, so the older page
 // needs no room to grow and can stay full. Otherwise returns no cut.
-std::optional<ItemPlace> CutBesidePush(const Elements& elements, Cuts allowed) {
+std::optional<ItemPlace> CutBesidePush(const Elements& elements) {
   if (elements.size() < 2 || elements.front().type != elements.back().type) return {};
   const bool is_stream = elements.front().type == Type::kStream;
   if (!is_stream && elements.front().type != Type::kList) return {};
@@ -54,7 +54,7 @@ std::optional<ItemPlace> CutBesidePush(const Elements& elements, Cuts allowed) {
       elements.end() - (is_stream && elements.back().order == kOrderOfStreamHead ? 2 : 1);
   if (newest != last && (is_stream || newest != elements.begin())) return {};
   const auto behind = newest == elements.begin() ? newest + 1 : newest;
-  return CutBetween((behind - 1)->place(), behind->place(), allowed);
+  return CutBetween((behind - 1)->place(), behind->place());
 }
 
 }  // namespace
@@ -137,20 +137,15 @@ Container PartOf(const Container& page, PageRange range) {
   return std::move(Cut(page, range, {}).front().container);
 }
 
-std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes, Cuts allowed) {
+std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) {
   const size_t total = StoredBytesOfItems(page);
   if (total <= page_bytes) return {};
-  // Release 0.3 has no documents.
-  if (!page.elements.empty() && page.elements.back().type == Type::kJson)
-    allowed = Cuts::kFineIfNeeded;
   std::vector<ItemPlace> cuts;
   const size_t parts = total / (page_bytes - page_bytes / 4) + 1;
-  if (const auto cut = parts == 2 ? CutBesidePush(page.elements, allowed) : std::nullopt)
-    return {*cut};
+  if (const auto cut = parts == 2 ? CutBesidePush(page.elements) : std::nullopt) return {*cut};
   std::vector<std::pair<ItemPlace, size_t>> items;
   items.reserve(page.elements.size() + page.element_counters.size());
-  for (const Element& each : page.elements)
-    items.emplace_back(PlaceAmongCuts(each, allowed == Cuts::kCoarse), StoredBytesOf(each));
+  for (const Element& each : page.elements) items.emplace_back(each.place(), StoredBytesOf(each));
   for (const ElementCounter& each : page.element_counters)
     items.emplace_back(each.place(), StoredBytesOf(each));
   if (!std::ranges::is_sorted(items)) std::ranges::sort(items);
@@ -158,7 +153,7 @@ std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes, Cuts all
   for (size_t i = 1; i < items.size(); ++i) {
     const auto [place, bytes] = items[i];
     const bool is_full = filled >= total / parts || filled + bytes > page_bytes;
-    if (const auto cut = is_full ? CutBetween(items[i - 1].first, place, allowed) : std::nullopt) {
+    if (const auto cut = is_full ? CutBetween(items[i - 1].first, place) : std::nullopt) {
       cuts.push_back(*cut);
       filled = 0;
     }

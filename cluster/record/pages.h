@@ -37,9 +37,7 @@ bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts);
 Container PartOf(const Container& page, PageRange range);
 // Returns the places at which to cut a page whose items take more than `page_bytes`. The cuts leave
 // room for more items. Returns no places if the page is small enough, or cannot be cut.
-enum class Cuts : uint8_t { kCoarse, kFineIfNeeded };
-std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes,
-                              Cuts allowed = Cuts::kFineIfNeeded);
+std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes);
 // Returns an estimate of the bytes that the container's elements and their counters take in a
 // record.
 size_t StoredBytesOfItems(const Container& container);

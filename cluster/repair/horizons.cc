@@ -94,9 +94,9 @@ void Horizons::TellAll(NodeId peer) {
 }
 
 // The message is sent even if this turn's commit fails. That is safe, since a horizon only makes
-// the receiver more careful. A peer of release 0.3 is sent no horizons.
+// the receiver more careful.
 void Horizons::Send(NodeId peer, const TellHorizons& message) {
-  if (!peers_.status().IsOfRelease03(peer)) peers_.SendAnyway(peer, message);
+  peers_.SendAnyway(peer, message);
 }
 
 // A complete replica that has all writes within the received horizon does not take it over. That

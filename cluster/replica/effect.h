@@ -50,9 +50,6 @@ struct WriteOptions {
   // need not build a whole copy when it can build such a delta.
   bool may_be_in_place = false;
   Rivals rivals = Rivals::kNone;
-  // Whether a member may run release 0.3. The write then uses no form that this release lacks
-  // (docs/upgrading.md).
-  bool keeps_to_release_03 = false;
 };
 
 // What a write has done. The caller owns this struct, and reuses it for the next write.

@@ -242,7 +242,7 @@ Evictor::Evicted Evictor::Describe(int64_t now_ms) {
 Evictor::Left Evictor::LetGo(const KeyRef& ref, std::span<const Dot> chosen, const Floor& floor,
                              int64_t now_ms) {
   DotList dots(chosen.begin(), chosen.end());
-  std::ranges::sort(dots);  // a node of an earlier release sends the dots unsorted
+  std::ranges::sort(dots);  // the wire format does not demand an order
   EncodeStoreKey(ref, record_.store_key);
   records_->LoadToChange(record_);
   const Partition partition = record_.partition();

@@ -105,11 +105,10 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
 }
 
 // The expiry is stored as an element. In a cluster PERSIST stores one too ("never expires"), so
-// that it wins over a concurrent EXPIRE. Release 0.3 takes no expiry in place.
+// that it wins over a concurrent EXPIRE.
 void ItemWriter::MoveExpiry(StoredRecord& record, Dot dot, ExpireAt expire_at) {
   const bool begins_write = minted_.size() == 1;
   if (begins_write && may_be_in_place_) in_place_ = record.DigestForDelta();
-  if (keeps_to_release_03_) in_place_.reset();
   const bool is_stored = expire_at != kNoExpiry || !records_->ownership().alone;
   const ItemOrder order =
       expire_at == kNoExpiry ? kNeverExpires : static_cast<ItemOrder>(expire_at);
@@ -174,14 +173,10 @@ bool ItemWriter::ChangePacked(StoredRecord& record, const ElementsChange& change
   return true;
 }
 
-// Release 0.3 changes a hash without counters only in its packed bytes. If those cannot take the
-// change, it would refuse the delta after it has changed earlier pages.
 void ItemWriter::ChangeUnpacked(StoredRecord& record, const ElementsChange& change) {
   records_->Unpack(record);
   Container& container = record.container;
-  const bool is_packed_at_03 = keeps_to_release_03_ && change.type == Type::kHash &&
-                               container.element_counters.empty() && change.added.empty();
-  if (record.state == StoredRecord::State::kDamaged || is_packed_at_03) in_place_.reset();
+  if (record.state == StoredRecord::State::kDamaged) in_place_.reset();
   Drop(container, change.dropped);
   PutAll(container, new_elements_);
   if (IsPlanted(Mutation::kSharesDots) && !new_elements_.empty()) {
@@ -285,15 +280,12 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
   std::vector<ItemPlace> cuts;
   if (page.packed.empty())
-    cuts = CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0),
-                  keeps_to_release_03_ ? Cuts::kCoarse : Cuts::kFineIfNeeded);
+    cuts = CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
   if (cuts.empty()) {
     counted ? pages_->SaveCounted(large, range, page, *counted) : pages_->Save(large, range, page);
   } else {
-    // A split takes the counters out of `page`, and the delta needs them. Release 0.3 sends no
-    // such delta, and gets none.
+    // A split takes the counters out of `page`, and the delta needs them.
     ElementCounters counters = page.container.element_counters;
-    if (keeps_to_release_03_ && !counters.empty()) in_place_.reset();
     pages_->Save(large, range, page, cuts);
     page.container.element_counters = std::move(counters);
   }
@@ -341,8 +333,7 @@ void ItemWriter::Trim(LargeCollection& large, PageRange range) {
   const bool knows_dots =
       is_alone || (records_->ownership().Owns(partition) &&
                    !HasStrays(large, records_->vnodes().ReceivedWithTurn(partition)));
-  if (keeps_to_release_03_ || !knows_dots || all.trims() > kMostTrims)
-    return RemoveIn(large, range);
+  if (!knows_dots || all.trims() > kMostTrims) return RemoveIn(large, range);
   MintInRoot(large);
   pages_->BeginClearing(large, of_present_dots());
 }

@@ -26,7 +26,6 @@ class ItemWriter {
   void Begin(bool follows, const WriteOptions& options) {
     retracts_at_ms_ =
         options.rivals == Rivals::kUnheard ? std::optional(options.now_ms) : std::nullopt;
-    keeps_to_release_03_ = options.keeps_to_release_03;
     is_late_ = options.seen != nullptr;
     may_be_in_place_ = options.may_be_in_place;
     new_elements_.clear();
@@ -96,7 +95,6 @@ class ItemWriter {
   DotList minted_;
   std::optional<int64_t> retracts_at_ms_;
   bool is_late_ = false;  // the change may have been worked out on another state of the key
-  bool keeps_to_release_03_ = false;
   bool may_be_in_place_ = false;
   // The digest of the items (DigestOfItems) before the last change. It is nullopt if other nodes
   // cannot apply that change in place.

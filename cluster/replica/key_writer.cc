@@ -56,10 +56,6 @@ void KeyWriter::Make(const Change& change, const Before& before) {
     string.expire_at = change.expire_at();
     string.unstored = &change.splices();
     return Make(AsPut(string), before);
-  } else if (change.is_sparse() && options_.keeps_to_release_03 &&
-             std::ranges::none_of(record_.container.versions, &Version::is_sparse)) {
-    const Value string{.is_sparse = true, .bytes = change.bytes()};
-    return Make(Change::PutOwned(WholeBytesOf(string), change.expire_at()), before);
   } else {
     const Seen* const seen = options_.seen;
     const bool has_eras = is_cut_off || HasMarks(record_.container);
@@ -177,8 +173,7 @@ bool KeyWriter::SplicesInPlace(const Change& change, const Before& before) {
   Container& container = record_.container;
   if (!container.IsOneString() || before.type != container.versions[0].type ||
       container.versions[0].bytes.size() <= 4 * pages_.page_bytes() || options_.seen != nullptr ||
-      options_.keeps_to_release_03 || !(is_alone() || options_.may_be_in_place) ||
-      IsExpired(change.expire_at(), options_.now_ms))
+      !(is_alone() || options_.may_be_in_place) || IsExpired(change.expire_at(), options_.now_ms))
     return false;
   const Version old = container.versions[0];
   storage::Splicing splicing{.kept = old.bytes.size(), .splices = {}};

@@ -263,8 +263,7 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   NoteNewDots(theirs, here);
   page_.container = std::move(both);
   pages_.Save(*large_, range, page_,
-              cuts_ ? CutsOf(page_.container, pages_.page_bytes(), Cuts::kCoarse)
-                    : std::vector<ItemPlace>());
+              cuts_ ? CutsOf(page_.container, pages_.page_bytes()) : std::vector<ItemPlace>());
   merged_.changed = true;
   return true;
 }

@@ -2,7 +2,6 @@
 
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "cluster/base/byte_fields.h"
 #include "cluster/base/encoding.h"
@@ -57,13 +56,11 @@ bool Promises::HasNumbersLeft(Partition partition, Term term) const {
          (drawn(partition) != term || (next_[partition] & kHalf) == 0);
 }
 
-// The numbers grow in steps of two and are even, because release 0.3 gives odd ones another
-// meaning.
 DecisionNumber Promises::Draw(Partition partition, Term term) {
   storage::Check(term != kNoTerm && term >= promised(partition), "numbers grow");
   Promise(partition, term);
   if (drawn(partition) != term) next_[partition] = term << kDecisionBits;
-  return std::exchange(next_[partition], next_[partition] + 2);
+  return next_[partition]++;
 }
 
 // Terms are stored on a full disk too, because decisions that free space, such as GETDEL and LPOP,

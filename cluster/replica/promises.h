@@ -38,7 +38,6 @@ class Promises {
   // Returns the term of the partition's last Draw, or kNoTerm if there was none.
   Term drawn(Partition partition) const { return TermOf(next_[partition]); }
 
-  bool has_unstored() const { return !unstored_.empty(); }
   void Stage();
   void Committed() { unstored_.clear(); }
 

@@ -68,7 +68,7 @@ Run Runs::Of(NodeId node) const {
 // here. The peer then takes the next number after the known one as soon as it hears of that earlier
 // run (Follow). So that next number is noted here, and not the number in `run`.
 void Runs::Learn(NodeId node, const Run& run) {
-  if (run.number == 0) return;  // the node's release does not number its runs
+  if (run.number == 0) return;  // no run has this number
   Run& known = others_[node];
   Run latest = run;
   if (run.nonce == known.nonce) {

@@ -64,9 +64,10 @@ bool TeamStore::Parse(std::string_view head, Loaded& out) {
   ByteReader in(covered);
   in.Require(in.U8() == kTeamFormat);
   LogState& state = out.log;
+  uint64_t unused = 0;
   for (uint64_t* const field :
-       {&out.losses, &state.promised, &state.promised_to_log, &state.inherited_term,
-        &state.sealed_epoch, &state.log.term, &state.log.start, &state.applied})
+       {&out.losses, &state.promised, &unused, &state.inherited_term, &state.sealed_epoch,
+        &state.log.term, &state.log.start, &state.applied})
     *field = in.Varint();
   state.has_lost_data = in.Flag();
   start_ = state.log.start;
@@ -159,8 +160,8 @@ void TeamStore::Stage(const LogState& log, uint64_t losses, const std::deque<Ent
     images_.push_back({images[i].index, Keep(images[i].taken.bytes)});
 
   const std::array<uint64_t, 8> numbers = {
-      losses,           log.promised, log.promised_to_log, log.inherited_term,
-      log.sealed_epoch, log.log.term, log.log.start,       log.applied};
+      losses,           log.promised, log.promised,  log.inherited_term,
+      log.sealed_epoch, log.log.term, log.log.start, log.applied};
   head_.assign(1, static_cast<char>(kTeamFormat));
   head_.resize_and_overwrite(1 + numbers.size() * kMaxVarintBytes, [&](char* head, size_t) {
     char* at = head + 1;

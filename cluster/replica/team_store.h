@@ -6,7 +6,7 @@
 // bytes of an entry or of its images. A "slot" here is the number of a piece, not a slot of keys.
 //
 //   "team" u8 number of owners, for each: u64 id       the key of the head, whose value is:
-//       u8 format, varint each: losses, promised, promised to the log, inherited term, sealed
+//       u8 format, varint each: losses, promised, promised again (not read), inherited term, sealed
 //       epoch, term of the log, start, applied; u8 has lost data; varint number of entries, for
 //       each a text; varint number of images, for each: varint index, a text; u32 checksum
 //       a text: varint number of pieces; if 0: bytes; else for each: varint slot, u32 checksum

@@ -91,14 +91,6 @@ struct Round {
     return have >= std::min<ptrdiff_t>(static_cast<ptrdiff_t>(MajorityOf(owners.size())),
                                        std::ranges::count_if(owners, is_alive));
   }
-  // Whether one of the nodes runs release 0.3 and is not gone. That release has no teams, and so no
-  // hand-over: during a move it decides with a majority of the old and of the new owners.
-  bool HasRelease03(Row nodes) const {
-    return std::ranges::any_of(nodes, [this](NodeId node) {
-      const auto state = states.find(node);
-      return state != states.end() && state->second.is_of_release_03 && !IsGone(topology, node);
-    });
-  }
 
   // Whether the predicate `is` holds for as many owners as Enough returns. Owners that are gone do
   // not count. If the others are fewer than that number, `is` must hold for all of them.
@@ -142,9 +134,7 @@ bool HaveAllArrived(const Round& round, const Move& move) {
 
 bool IsHandedOver(const Round& round, const Move& move) {
   const Row from = RowOf(round.topology.owners, move.partition);
-  if (IsPlanted(Mutation::kMovesWithoutHandOver) || round.HasRelease03(from) ||
-      round.HasRelease03(move.to))
-    return true;
+  if (IsPlanted(Mutation::kMovesWithoutHandOver)) return true;
   for (size_t region = 0; region < round.regions.size(); ++region) {
     const std::vector<NodeId> before = round.regions.In(region, from);
     const std::vector<NodeId> after = round.regions.In(region, move.to);

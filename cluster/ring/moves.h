@@ -48,7 +48,6 @@ struct MemberState {
   bool drained = false;
   std::vector<Partition> arrived;  // as MemberNews::arrived; ascending
   std::string trouble;
-  bool is_of_release_03 = false;  // a member of release 0.3 takes no part in a hand-over
 };
 using MemberStates = std::map<NodeId, MemberState>;
 

@@ -17,8 +17,7 @@ namespace {
 
 constexpr uint8_t kTopologyFormat = 3;
 constexpr uint8_t kTopologyFormatOfMd5 = 4;
-// This is added to the format number only while another N is planned, so that earlier releases can
-// read all topologies without such a plan.
+// This is added to the format number only while another N is planned.
 constexpr uint8_t kFormatWithPlannedN = 2;
 constexpr uint8_t kFormatWithRegions = 4;  // added to the format number only if a region is named
 constexpr uint8_t kFormatWithTags = 8;

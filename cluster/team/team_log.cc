@@ -114,7 +114,7 @@ void TeamLog::On(NodeId from, const LogAppend& message) {
 
 void TeamLog::Promise(Term term) {
   if (term <= state_.promised) return;
-  state_.promised = state_.promised_to_log = term;
+  state_.promised = term;
   is_unsaved_ = true;
 }
 
@@ -133,17 +133,6 @@ std::span<const std::string_view> TeamLog::NewEntriesOf(NodeId from,
 void TeamLog::Decline(NodeId from, const LogAppend& message) {
   Check(!NewEntriesOf(from, message).empty(), "an owner declines only what it could store");
   Refuse(from, message.term, LogRefusal::Reason::kGap, message.after);
-}
-
-// This owner's log becomes an empty log of the later term. A candidate adopts the log with the
-// latest term, so it prefers this log to every log of an earlier term.
-void TeamLog::Yield(Term term) {
-  Check(state_.applied == state_.log.end() && term > state_.promised_to_log,
-        "an owner yields to a later term, with all its entries applied");
-  if (state_.log.term > state_.promised_to_log) return;
-  state_.promised = term;
-  role_ = Follower{};
-  ReplaceLog({term, state_.log.end(), {}});
 }
 
 void TeamLog::Rewrite(LogIndex index, std::string entry) {

@@ -41,8 +41,6 @@ struct LogEntries {
 // What an owner keeps on its disk.
 struct LogState {
   Term promised = kNoTerm;
-  // Like `promised`, but without the terms that were promised through TeamLog::Yield.
-  Term promised_to_log = kNoTerm;
   // The largest term in which another team has handed partitions over to this team.
   Term inherited_term = kNoTerm;
   // This owner refuses a candidate that knows only an earlier epoch of the topology.
@@ -82,10 +80,6 @@ class TeamLog {
   // Call it instead of On if the entries from NewEntriesOf cannot be stored. It refuses the
   // message, and the coordinator then sends its whole log.
   void Decline(NodeId from, const LogAppend& message);
-  // Notes that this owner has promised the later term `term` to a coordinator of release 0.3, which
-  // has no log. Afterwards this owner helps to choose no entry of an earlier term. All entries in
-  // this owner's log must have been applied before the call.
-  void Yield(Term term);
   // Replaces the entry at `index` by `entry`, which must have the same effects.
   void Rewrite(LogIndex index, std::string entry);
   // Notes that this owner has adopted an epoch of the topology. If it coordinates, it adds a *seal*

@@ -218,17 +218,6 @@ constexpr MessageKind<SlowCall> KindOf(MessageType<73>) {
   return {"SlowCall", Taker::kServer};
 }
 
-// Says how long ago a script has used keys of several slots. Only release 0.3 sends and heeds it.
-struct SpanningScript {
-  uint32_t seconds_ago = 0;
-
-  static void Fields(auto& io, auto& m) { io.Varint(m.seconds_ago); }
-  bool operator==(const SpanningScript&) const = default;
-};
-constexpr MessageKind<SpanningScript> KindOf(MessageType<74>) {
-  return {"SpanningScript", Taker::kServer};
-}
-
 // ---- changed keys, shared options and long scripts
 
 // Keys that have changed in the sender's replica, and that the receiver does not own. A message

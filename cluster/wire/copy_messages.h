@@ -16,7 +16,6 @@
 #include "cluster/record/delta.h"
 #include "cluster/record/dot_list.h"
 #include "cluster/record/own_writes.h"
-#include "cluster/record/term.h"
 #include "cluster/record/value.h"
 #include "cluster/wire/message_kind.h"
 #include "cluster/wire/page_reads.h"
@@ -38,23 +37,17 @@ struct Replicate {
   DotList dots{};              // the dots of the writes that the copy brings
   Container container{};
   std::optional<Delta> delta{};  // with a delta, `container` has only what has changed
-  // Release 0.3 sends these two fields with a decision. `term` is the decision's term. `after` is
-  // the dot of an earlier decision on the key whose outcome is still open; the receiver must have
-  // that decision.
-  Term term = kNoTerm;
-  std::optional<Dot> after{};
   // The receiver applies the delta directly to the stored bytes (delta.h).
   bool is_in_place = false;
   bool passes_on = false;  // the receiver sends the copy to the other owners of its region
 
   static constexpr bool kComesInRuns = true;
   static void HeadFields(auto& io, auto& m) {
-    bool has_term = m.term != kNoTerm;
-    bool has_after = m.after.has_value();
+    bool unused = false;
+    bool unused_too = false;
     io.U64(m.id).Value(m.ref).Varint(m.epoch).U64(m.target).U64(m.hint_for);
-    io.Bits(m.wants_durable, has_term, has_after, m.is_in_place, m.passes_on);
-    io.TermIf(has_term, m.term);
-    io.If(has_after, m.after, [&](auto& dot) { io.U64(dot.actor).Varint(dot.number); });
+    io.Bits(m.wants_durable, unused, unused_too, m.is_in_place, m.passes_on);
+    io.Require(!unused && !unused_too);
     io.List(m.dots);
   }
   static void Fields(auto& io, auto& m) {
@@ -93,13 +86,11 @@ struct Read {
   // container out of the reply. A replica that rebuilds ignores the digest.
   std::optional<ContainerDigest> known{};
   std::optional<PagesAsked> pages{};
-  Term term = kNoTerm;  // release 0.3 sends a decision's term with the read for that decision
 
   static void Fields(auto& io, auto& m) {
     bool has_known = m.known.has_value();
-    bool has_term = m.term != kNoTerm;
     io.U64(m.id).Value(m.ref).Varint(m.epoch).List(m.session_dots);
-    io.Bits(has_known, has_term).TermIf(has_term, m.term);
+    io.Bits(has_known);
     io.If(has_known, m.known, [&](auto& digest) { io.U64(digest.low).U64(digest.high); });
     io.Last(m.pages);
   }
@@ -120,7 +111,7 @@ struct ReadReply {
   // If this is empty and `as_known` is false, the replica has no record of the key.
   std::optional<Container> container{};
   std::optional<PagesTold> pages{};  // set if Read::pages asked for pages, and the record is a root
-  IntentState intent = IntentState::kNone;  // always kNone for a node of release 0.3
+  IntentState intent = IntentState::kNone;
 
   static void Fields(auto& io, auto& m) {
     bool has_container = m.container && !m.as_known;

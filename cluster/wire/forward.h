@@ -33,7 +33,7 @@ struct SeenOfKeys {
   static constexpr size_t kMostNamed = SessionContext::kMaxKeys;
 
   Seen of_only_key{};          // used if the command has exactly one key
-  std::vector<Named> named{};  // used if the command has several keys; not sent to release 0.3
+  std::vector<Named> named{};  // used if the command has several keys
 
   bool empty() const { return of_only_key.empty() && named.empty(); }
   // Returns nullptr if the key is not among the named ones.
@@ -72,7 +72,7 @@ struct Forward {
   // script before this one in its chain. It is never set together with `user`.
   bool follows = false;
   // The time that the versions of a plain SET get. With it the gateway can retract these versions
-  // (record/retraction.h). It is never set together with `user`, and not sent to release 0.3.
+  // (record/retraction.h). It is never set together with `user`.
   Hlc stamp{};
 
   // The type number of a Forward that has `sent_us` and `within_us`.

@@ -5,24 +5,18 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "cluster/base/mac.h"
 #include "cluster/base/node_id.h"
 #include "cluster/base/run.h"
 #include "cluster/wire/message_kind.h"
+#include "cluster/wire/protocol.h"
 
 namespace cartwheel::cluster {
 
-// The versions of the protocol that this program speaks: 3 with release 0.3, and 4 with later ones.
-inline constexpr uint16_t kOldestProtocol = 3;
-inline constexpr uint16_t kNewestProtocol = 4;
-
-// The bits that release 0.3 and later releases set in Hello::flags. Releases 0.1 and 0.2 also speak
-// protocol 3, but lack some of these bits. Release 0.3 sends a kind of message only to a node that
-// has the bit for that kind.
-inline constexpr uint64_t kFlagsOfRelease03 = 0x7FF5F;
+// Protocol 4 demands these bits in Hello::flags. They mean nothing else.
+inline constexpr uint64_t kRequiredFlags = 0x7FF5F;
 // This flag says that the node places keys by MD5. Two nodes link only if both have it, or neither.
 inline constexpr uint64_t kRingOfMd5 = 0x20;
 
@@ -34,23 +28,22 @@ using Challenge = std::array<uint8_t, 16>;
 // fields at its end, which earlier releases skip. The receiver cannot trust a Hello until it has
 // checked the sender's Proof.
 struct Hello {
-  uint16_t oldest_protocol = kOldestProtocol;
-  uint16_t newest_protocol = kNewestProtocol;
+  Protocol oldest_protocol = kOldestProtocol;
+  Protocol newest_protocol = kNewestProtocol;
   uint64_t cluster_id = 0;  // a node refuses a link with a node of another cluster
   NodeId node = kNoNode;
   // A number that is new each time the node starts. If two processes with one node id and different
   // nonces run at the same time, a data directory has been cloned.
   uint64_t boot_nonce = 0;
   uint64_t epoch = 0;  // the epoch of the sender's topology
-  uint64_t flags = kFlagsOfRelease03;
+  uint64_t flags = kRequiredFlags;
   // The port and host at which clients reach the node. An empty host means the host at which other
   // nodes reach it. Port 0 means that the node names no such port.
   uint16_t client_port = 0;
   std::string client_host{};
   Challenge challenge{};
-  // Counts the node's starts; a release that does not count them sends no number, which reads as 0.
-  uint64_t run_number = 0;
-  Acquaintance known{};  // what the sender knows of the receiver
+  uint64_t run_number = 0;  // counts the node's starts
+  Acquaintance known{};     // what the sender knows of the receiver
   uint16_t client_tls_port = 0;
 
   static void Fields(auto& io, auto& m) {
@@ -62,7 +55,8 @@ struct Hello {
     io.U16(m.oldest_protocol).U16(m.newest_protocol).U64(m.cluster_id).U64(m.node);
     io.U64(m.boot_nonce).U64(m.epoch).U64(m.flags);
     io.Require(m.oldest_protocol <= m.newest_protocol && m.node != kNoNode);
-    // The Hello of an earlier release may end before any of the following groups of fields.
+    // The Hello of an earlier release may end before any of the following groups of fields. It is
+    // read all the same, so that the refusal can name its cause.
     if (io.Continues(true))
       io.U16(m.client_port).Bytes(m.client_host).Require(is_word(m.client_host));
     if (io.Continues(true)) io.Value(m.challenge);
@@ -70,7 +64,7 @@ struct Hello {
       io.U64(m.run_number).U64(m.known.run.number).U64(m.known.run.nonce).Bits(m.known.goes_on);
       io.U64(m.known.linked_ms).Bytes(m.known.at).Require(is_word(m.known.at));
     }
-    if (io.Continues(m.client_tls_port != 0) && !IsBeforeRelease03(m)) io.U16(m.client_tls_port);
+    if (io.Continues(m.client_tls_port != 0)) io.U16(m.client_tls_port);
     io.SkipRest();
   }
   bool operator==(const Hello&) const = default;
@@ -89,18 +83,6 @@ struct Proof {
 };
 constexpr MessageKind<Proof> KindOf(MessageType<17>) {
   return {"Proof", Taker::kServer};
-}
-
-// Whether the sender runs release 0.1 or 0.2.
-inline bool IsBeforeRelease03(const Hello& hello) {
-  return (hello.flags & kFlagsOfRelease03) != kFlagsOfRelease03;
-}
-
-// Returns the newest version that both speak, or nullopt if there is none.
-inline std::optional<uint16_t> CommonProtocol(const Hello& a, const Hello& b) {
-  const uint16_t newest = std::min(a.newest_protocol, b.newest_protocol);
-  if (newest < std::max(a.oldest_protocol, b.oldest_protocol)) return std::nullopt;
-  return newest;
 }
 
 }  // namespace cartwheel::cluster

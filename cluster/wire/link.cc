@@ -17,18 +17,11 @@ std::string Name(NodeId node) {
   return "node " + Text(node);
 }
 
-std::string Range(const Hello& hello) {
-  return std::to_string(hello.oldest_protocol) + " to " + std::to_string(hello.newest_protocol);
-}
-
 // Returns why the two nodes cannot be linked, or nullopt if they can. The reason depends only on
 // the two Hellos, so the other end can find it too.
 std::optional<std::string> WhyNotTalk(const Hello& own, const Hello& peer) {
-  if (!CommonProtocol(own, peer)) {
-    return Name(peer.node) + " speaks protocol " + Range(peer) + ", this node " + Range(own);
-  }
-  if (IsBeforeRelease03(peer))
-    return Name(peer.node) + " runs release 0.1 or 0.2; upgrade all members to 0.3 first";
+  if (const auto why = WhyNoCommonProtocol(peer.oldest_protocol, peer.newest_protocol))
+    return Name(peer.node) + ' ' + *why;
   if (peer.cluster_id == 0 || own.cluster_id == 0) {
     return Name(peer.cluster_id == 0 ? peer.node : own.node) + " is not yet in a cluster";
   }
@@ -118,10 +111,8 @@ std::optional<LinkEvent> Link::OnHello(const Hello& peer) {
     own_frame_ = FrameOf(own_);
   }
   if (auto reason = WhyNotTalk(own_, peer)) {
-    // An acceptor still sends its Hello, so that the dialler finds the reason too. A release before
-    // 0.3 notices only a mismatch of protocols, so the Hello to it offers only the newest protocol.
-    if (IsBeforeRelease03(peer)) own_.oldest_protocol = own_.newest_protocol;
-    if (incoming()) output_ = FrameOf(own_);
+    // An acceptor still sends its Hello, so that the dialler finds the reason too.
+    if (incoming()) output_ = own_frame_;
     return Fail(std::move(*reason));
   }
   if (auto reason = WhyNotMember(peer.node)) return Fail(std::move(*reason));

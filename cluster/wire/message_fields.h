@@ -63,9 +63,7 @@ class CompoundFields {
   Io& Value(FieldOf<Partition> auto& partition) {
     return io().U16(partition).Require(partition < kPartitions);
   }
-  Io& Value(FieldOf<Refusal> auto& refusal) {
-    return io().U8(refusal).Require(refusal <= kLastRefusal);
-  }
+  Io& Value(FieldOf<Refusal> auto& refusal) { return io().U8(refusal).Require(IsKnown(refusal)); }
   Io& Value(FieldOf<KeyRef> auto& ref) { return DatabaseNumber(ref.database).Bytes(ref.key); }
   Io& Value(FieldOf<KeyDigest> auto& key) { return io().U64(key.id).U64(key.digest); }
   Io& Value(FieldOf<Dot> auto& dot) {
@@ -102,7 +100,7 @@ class CompoundFields {
     return io().Require([&] { return Validate(levels).has_value(); });
   }
 
-  // A place without fine bits is one `number`, as in release 0.3. Any other place is kUnusedPlace,
+  // A place without fine bits is one `number`. Any other place is kUnusedPlace,
   // and then both of its parts.
   Io& Place(auto& place, const auto& number) {
     const auto is_short = [&place] { return place.fine == 0 && place != kUnusedPlace; };

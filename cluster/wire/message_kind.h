@@ -10,6 +10,7 @@
 // Fields defines the message's format, for both writing and reading (message_fields.h). KindOf
 // gives the message its type number and its name, and puts it into the variant Message (message.h).
 // A type number is never reused for another kind, and two kinds with one number do not compile.
+// Earlier releases have used 61, 62 and 74.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,5 @@
 // The messages that the owners of a partition send each other for local reads (read_leases.h), for
-// decisions (decision/), and to acknowledge many copies at once. Only nodes of release 0.3 send
-// AskPromise.
+// decisions (decision/), and to acknowledge many copies at once.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +9,9 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
-#include "cluster/base/refusal.h"
 #include "cluster/base/slot.h"
 #include "cluster/record/horizon.h"
 #include "cluster/record/received_dots.h"
-#include "cluster/record/term.h"
 #include "cluster/wire/message_kind.h"
 
 namespace cartwheel::cluster {
@@ -72,40 +69,6 @@ struct LeaseReply {
 };
 constexpr MessageKind<LeaseReply> KindOf(MessageType<60>) {
   return {"LeaseReply"};
-}
-
-// A node of release 0.3 asks the receiver to promise `term` for the partition. With kNoTerm it only
-// asks which term is promised, and asks a coordinator of release 0.3 to resign.
-struct AskPromise {
-  Partition partition = 0;
-  uint64_t epoch = 0;
-  Term term = kNoTerm;
-
-  static void Fields(auto& io, auto& m) {
-    io.Value(m.partition).Varint(m.epoch).TermNumber(m.term);
-  }
-  bool operator==(const AskPromise&) const = default;
-};
-constexpr MessageKind<AskPromise> KindOf(MessageType<61>) {
-  return {"AskPromise"};
-}
-
-struct TellPromise {
-  Partition partition = 0;
-  Term asked = kNoTerm;
-  Term promised = kNoTerm;
-  Refusal refusal = Refusal::kNone;
-  // The sender's received dots at the time when it made the promise.
-  std::optional<ReceivedDots> received{};
-
-  static void Fields(auto& io, auto& m) {
-    io.Value(m.partition).TermNumber(m.asked).TermNumber(m.promised).Value(m.refusal);
-    io.Last(m.received);
-  }
-  bool operator==(const TellPromise&) const = default;
-};
-constexpr MessageKind<TellPromise> KindOf(MessageType<62>) {
-  return {"TellPromise"};
 }
 
 // Acknowledges several Replicate messages at once. It means the same as a ReplicateReply without a

@@ -24,19 +24,6 @@ std::string_view WithoutChecksum(std::string_view key, std::string_view value) {
 
 }  // namespace
 
-// At equal times the greater rules win, and a lone "off" sorts before the rules of any user.
-std::string UsersForRelease03(std::string_view records) {
-  std::string bytes;
-  cluster::ByteReader in(records);
-  while (auto record = UserRecord::Take(in)) {
-    User user(record->name);
-    const std::vector<std::string_view> rules(record->rules.begin(), record->rules.end());
-    if (user.Apply(rules) && user.LimitsDatabases()) record->rules = {"off"};
-    record->EncodeTo(bytes);
-  }
-  return bytes;
-}
-
 ClusterUsers::ClusterUsers(storage::Engine& engine, cluster::NodeId self)
     : engine_(engine), self_(self) {
   records_.Load(engine_, kUserPrefix, [](const std::string& name, std::string_view value) {

@@ -18,10 +18,6 @@
 
 namespace cartwheel::server {
 
-// Returns the records with each user turned off that is limited to some databases, since release
-// 0.3 has no such rules. The true record wins when the two merge.
-std::string UsersForRelease03(std::string_view records);
-
 class ClusterUsers {
  public:
   // Reads what is stored. A user whose record is damaged is off until another member tells of it.

@@ -29,8 +29,6 @@ const std::optional<std::string>& BackupQuestion::Work(int64_t now_us) {
   if (outcome_) return outcome_;
   const auto writer = WriterOfBackups(member_);
   if (!writer) return outcome_ = "this node reaches no member of the home region";
-  if (member_.has_peers() && !member_.node().routing().MaySpan())
-    return outcome_ = "a member runs release 0.3";
   if (now_us >= until_us_) return outcome_ = "the writer of the backups does not answer";
   if (std::exchange(asked_, writer) != writer)
     mailbox_.Send({*writer, kMailboxOfBackups}, AskBackup{occasion_});

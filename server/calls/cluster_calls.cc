@@ -48,15 +48,6 @@ constexpr Command kDeleteExpiredFields = {
     .group = "hash",
     .summary = "Deletes fields that have expired."};
 
-// Returns true for an XREADGROUP whose streams belong to several teams. Beside release 0.3 it is
-// refused: a decision protects only the keys of one team, so an entry in a stream of another team
-// could be given to two consumers.
-bool ReadsGroupsOfSeveralTeams(const Command& command, Args args, const cluster::Routing& routing) {
-  if (command.keys.streams_at == 0 || !command.HasFlag(kWrite) || routing.MaySpan()) return false;
-  const StreamsClause clause = FindStreamsClause(args);
-  return !routing.AreOfOneTeam(args.subspan(clause.first_key, clause.keys));
-}
-
 bool FollowsAllCalls(const Command& command, Args args) {
   return command.HasTrait(kAfterEarlierCalls) || ReadsByPattern(command, args);
 }
@@ -310,8 +301,6 @@ void ClusterCalls::NoteBlockHasRun(const Origin& origin) {
 // ---- beginning a call
 
 void ClusterCalls::Run(Session& session, const Command& command, Args args, Now now) {
-  if (ReadsGroupsOfSeveralTeams(command, args, routing()))
-    return session.writer().Error(kCrossSlot);
   Begin(session, command, args, &command, now);
 }
 
@@ -731,7 +720,7 @@ bool ClusterCalls::TakeResults(Now now, cluster::Time time) {
 void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
   if (const auto* const attempt = std::get_if<ForDecision>(&result.origin)) {
     const Status status = result.reply.summary.status;
-    if (status == Status::kSpans && routing().MaySpan()) return router_.Span(attempt->decision);
+    if (status == Status::kSpans) return router_.Span(attempt->decision);
     const auto client = router_.attempts().Answered(attempt->decision, status,
                                                     status == Status::kRetry && MayRetry(*attempt),
                                                     now.monotonic_us);
@@ -811,8 +800,7 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   const auto rests_on =
       reply.uncommitted ? Position::RestsOn::kChanges : Position::RestsOn::kStoredData;
   // Such a plain write has failed as a spanning block before.
-  if (reply.summary.status == Status::kSpans && session.exec.pending == nullptr &&
-      routing().MaySpan())
+  if (reply.summary.status == Status::kSpans && session.exec.pending == nullptr)
     reply = ErrorReply(kLargeNeedsMajorities);
   if (!call->places.empty() && !reply.summary.is_error())
     reply = WithRepeatedValues(reply.bytes, call->places, session.protocol);

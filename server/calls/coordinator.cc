@@ -341,15 +341,7 @@ void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::T
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
   if (++call.rounds > kMostRounds) return AnswerBlock(id, ErrorReply(kAsksForEver));
-  const bool has_no_key = call.request.keys.empty();
   AddTo(call.request, keys);
-  // Beside release 0.3, a script that has declared no key runs at its client's node. If that node
-  // does not own the first key that the script uses, it cannot get a term. The script then goes on
-  // without one. In any other cluster it is refused.
-  if (has_no_key && !node_.routing().MaySpan() && !store_.Owns(call.PartitionOf(0))) {
-    ++counts_.undecided_writes;
-    call.ordering = Ordering::kMerges;
-  }
   if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
   const bool decides = call.decision || terms_.BeginDecision(call, now);
   Advance(call, decides ? CallStage::kAskForTerm : CallStage::kRead, now);

@@ -23,8 +23,7 @@ void DirtyReads::NoteLocal(const cluster::KeyRef& ref, cluster::Partition partit
     found_clean_[partition] = vnodes_.LastReceiptOf(partition);
     return;
   }
-  if (!node_.peers().status().IsOfRelease03(writer) && std::ranges::count(writers, writer) == 0)
-    writers.push_back(writer);
+  if (std::ranges::count(writers, writer) == 0) writers.push_back(writer);
 }
 
 // The context of a large collection says nothing about its items.

@@ -29,9 +29,7 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
     cluster::NodeId node;
     boost::container::small_vector<std::string_view, 8> args;
   };
-  // A node of release 0.3 cannot be told what the connection has seen of several keys.
-  const bool joins_keys = command.HasFlag(kReadOnly) && command.gather != Gather::kReplies &&
-                          !node_.peers().status().has_release_03();
+  const bool joins_keys = command.HasFlag(kReadOnly) && command.gather != Gather::kReplies;
   const Ordering ordering = OrderingOf(command, args);
   const auto step = static_cast<size_t>(command.keys.step);
   const uint64_t id = next_id_++;

@@ -93,8 +93,6 @@ void ForwardedCalls::Answer(CallResult& result) {
 void ForwardedCalls::Send(CallResult& result) {
   const auto& peer = std::get<ForPeer>(result.origin);
   const Reply& reply = result.reply;
-  if (result.seen != nullptr && node_.peers().status().IsOfRelease03(peer.gateway))
-    result.seen->named.clear();
   const cluster::ForwardReply& message =
       MessageOf(peer.sequence, reply, result.writes, result.seen.get());
   reply.uncommitted ? node_.peers().Send(peer.gateway, message)

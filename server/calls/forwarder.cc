@@ -158,7 +158,6 @@ void Forwarder::TellSession(const Call& call) {
       message_.session.Learn(ref, *seen, call.has_one_key);
   };
   if (call.has_one_key) return tell(call.ref());
-  if (node_.peers().status().IsOfRelease03(call.to)) return;
   KeyIndexesOf(*call.command, message_.arguments, key_indexes_);
   for (const size_t index : key_indexes_) tell({call.options.database, message_.arguments[index]});
 }

@@ -34,7 +34,7 @@ Router::Route Router::RouteOf(const Command& command, Args args, std::span<const
   if (route.kind == Route::Kind::kAtNode && (has_unnamed || (has_rules && IsBlock(command))))
     route = {Route::Kind::kMaySpan, route.node};
   const bool has_one_key = keys.size() <= 1 && !IsBlock(command) && !has_unnamed;
-  if (has_one_key || routing.IsOneTeam() || !routing.MaySpan()) return route;
+  if (has_one_key || routing.IsOneTeam()) return route;
   const bool has_teams = HasSeveralTeams(args, keys) || ReadsByPattern(command, args) ||
                          has_unnamed || command.HasTrait(kCarriesSwap);
   const bool is_atomic =
@@ -88,12 +88,8 @@ Router::Route Router::RouteApart(const Command& command, Args args, std::span<co
         store_.IsDecided(ref, partition);
     return !needs_own_term && CoordinatorOf(command, ordering, ref, options.levels) == first;
   };
-  if (std::ranges::all_of(keys.subspan(1), goes_with_first)) {
-    // A node of release 0.3 cannot be told what the connection has seen of several keys. So this
-    // node coordinates a read of several keys itself, instead of forwarding it to such a node.
-    const bool stays = !writes && keys.size() > 1 && node_.peers().status().IsOfRelease03(first);
-    return {Route::Kind::kAtNode, stays ? cluster_.self : first, keeps_order};
-  }
+  if (std::ranges::all_of(keys.subspan(1), goes_with_first))
+    return {Route::Kind::kAtNode, first, keeps_order};
   if (command.gather != Gather::kNever) return {Route::Kind::kByKey};
   // The keys have several coordinators, but the command cannot be split. A read runs here. A write
   // goes to the coordinator of its first key, because it may need the term of that key's team, and
@@ -143,8 +139,7 @@ Coordinator::Begun Router::BeginDecision(const Origin& client, const Command& co
 bool Router::MayExtendChain(ReplyPlace place, const Route& route) const {
   return route.kind == Route::Kind::kDecision && route.node != cluster_.self &&
          chain_.IsNext(NumbersOf(place, route)) &&
-         attempts_.Find(chain_.first_decision()) != nullptr && attempts_.are_calm() &&
-         !node_.peers().status().has_release_03();
+         attempts_.Find(chain_.first_decision()) != nullptr && attempts_.are_calm();
 }
 
 void Router::BeginLater(const Origin& client, const Command& command, Args args,
@@ -184,8 +179,7 @@ void Router::Span(uint64_t decision) {
 Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Args args,
                                    const CallOptions& options, cluster::Time now) {
   KeyIndexesOf(command, args, key_indexes_);
-  if (HasSeveralTeams(args, key_indexes_) && node_.routing().MaySpan() &&
-      OrderingOf(command, args) == Ordering::kLinearizable) {
+  if (HasSeveralTeams(args, key_indexes_) && OrderingOf(command, args) == Ordering::kLinearizable) {
     Span(decision);
     return Coordinator::Begun::kUpdatesLater;
   }

@@ -33,7 +33,7 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
                           cluster::NodeId coordinator, const cluster::Node& node,
                           const cluster::Replica& store) {
   if (!command.HasTrait(kOverwrites) || OrderingOf(command, args) != Ordering::kLikeKey ||
-      node.peers().status().IsOfRelease03(coordinator) || node.peers().latency().IsFar(coordinator))
+      node.peers().latency().IsFar(coordinator))
     return false;
   const size_t end = command.keys.last == 1 ? 2 : args.size();
   for (size_t key = 1; key < end; key += 2) {

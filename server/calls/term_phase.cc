@@ -67,21 +67,13 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   }
   if (!ReachesMajority(call) || (is_plain && node_.is_full()))
     return GoOnUndecided(call, kNoMajority);
-  // This node asks for no term while the key's coordinator runs release 0.3. Such a coordinator
-  // cannot finish its open decisions before another node takes over.
-  if (node_.peers().status().has_release_03() &&
-      node_.peers().status().IsOfRelease03(node_.routing().CoordinatorOf(call.request.keys[0])))
-    return GoOnUndecided(call, kNoDecider);
   // A decision is refused if this node does not own its first key, or if its keys are of several
-  // teams. That happens if the gateway's view of the owners differs from this node's. Beside
-  // release 0.3 there are no spanning blocks, and only a script is refused for its keys.
+  // teams. That happens if the gateway's view of the owners differs from this node's.
   const auto is_of_team = [&](size_t key) {
     return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
   };
   const bool spans_teams =
       !is_plain &&
-      (node_.routing().MaySpan() || call.step != nullptr ||
-       call.command->program != Program::kNone) &&
       !std::ranges::all_of(std::views::iota(size_t{1}, call.request.keys.size()), is_of_team);
   if (!is_plain && (!store_.Owns(first) || spans_teams)) return call.Fail(ErrorReply(kNoDecider));
   decision.term = node_.teams().Enter(wanted, call.id, decision.until_us, now);

@@ -219,8 +219,7 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
   cluster::WriteOptions options{
       .now_ms = now.unix_ms,
       .time = has_stamp ? call.options.stamp : store_.NextTime(now.unix_ms),
-      .decision = decision,
-      .keeps_to_release_03 = node_.peers().status().may_have_release_03()};
+      .decision = decision};
   const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
                                      .writes_several = plan.size() > 1};
   const bool takes_plain_deltas =
@@ -259,15 +258,14 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
 }
 
 // Whether the copies of a plain write of several keys go to the same owners in one message, and
-// each owner takes all of their deltas or none. An owner of release 0.3 would take some.
+// each owner takes all of their deltas or none.
 bool WritePhase::GoesAsOne(const CoordinatedCall& call, const Plan& plan) const {
   const auto goes_with_first = [&](const Planned& each) {
     const cluster::Partition partition = call.PartitionOf(each.key);
     return node_.ring().teams().AreOfOne(partition, call.PartitionOf(plan[0].key)) &&
            node_.writes().Streams(partition, call.options.levels);
   };
-  return !node_.peers().status().may_have_release_03() &&
-         std::ranges::all_of(plan, goes_with_first);
+  return std::ranges::all_of(plan, goes_with_first);
 }
 
 CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {

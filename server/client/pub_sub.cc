@@ -114,7 +114,6 @@ bool PubSub::IsChannelOfSentinel(std::string_view channel) {
 
 size_t PubSub::Publish(std::string_view channel, std::string_view message,
                        const Delivered& delivered) {
-  if (IsChannelOfSentinel(channel)) return 0;  // a node of release 0.3 passes such messages on
   size_t receivers = 0;
   if (auto exact = channels_.find(channel); exact != channels_.end()) {
     for (auto& [id, session] : exact->second) {

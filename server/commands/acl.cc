@@ -47,7 +47,6 @@ void AclSetUser(CommandContext& context, const Config& config, AccessControl& ac
   User user = access.users().contains(name) ? access.UserNamed(name) : User(name, all_channels);
   const auto applied = user.Apply(context.args.subspan(3), all_channels);
   if (!applied) return context.reply.Error("ERR " + applied.error());
-  if (const auto error = access.WhyNotSet(user); !error.empty()) return context.reply.Error(error);
   access.Set(user, context.now);
   context.reply.Ok();
 }
@@ -188,10 +187,6 @@ void AclLoad(CommandContext& context, const Config& config, AccessControl& acces
     return context.reply.Error("ERR " + users.error() +
                                ". WARNING: ACL errors detected, no change to the previously active "
                                "ACL rules was performed");
-  for (const auto& [name, user] : *users) {
-    if (const auto error = access.WhyNotSet(user); !error.empty())
-      return context.reply.Error(error);
-  }
   access.Load(*std::move(users), context.now);
   context.reply.Ok();
 }

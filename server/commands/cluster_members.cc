@@ -156,8 +156,6 @@ void ClusterTag(CommandContext& context, const Config& config, const Member& mem
         "ERR CLUSTER TAG takes LIST, ADD pattern tag [DB number], or DEL pattern [DB number]; a "
         "pattern with {*} takes no tag");
   }
-  if (member.node().peers().status().may_have_release_03())
-    return context.reply.Error("ERR a member runs release 0.3, or has not answered yet");
   ReplyUnless(context, verb == "add"
                            ? members->Request(cluster::AddTagRule{*rule}, context.now)
                            : members->Request(cluster::DeleteTagRule{*rule}, context.now));

@@ -370,6 +370,7 @@ void AddMoves(InfoText& text, const cluster::Node& node) {
 void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   cluster::Node& node = self.node();
   const cluster::CopiesCount copies = node.CountCopies(self.default_levels());
+  text.Add("common_protocol", node.peers().version().common());
   text.Add("min_copies", copies.least);
   text.Add("partitions_without_owner", copies.without_owner);
   const cluster::NodeStatistics& of_node = node.statistics();

@@ -42,8 +42,6 @@ void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
     context.reply.Raw(blocks.Run(kSwapBlock, args, options, context.now)->reply.bytes);
     return blocks.WriteAlone(context.now);
   }
-  const cluster::Routing& routing = cluster_calls->routing();
-  if (!routing.IsOneTeam() && !routing.MaySpan()) return context.reply.Error(kSwapNeedsOneTeam);
   cluster_calls->RunBlock(session, kSwapBlock, args, &context.command, context.now);
   cluster_calls->AwaitAll(session);
 }

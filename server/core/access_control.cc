@@ -195,12 +195,6 @@ void AccessControl::Adopt(const std::string& name, std::optional<User> user) {
   if (!user) users_.erase(name);
 }
 
-std::string_view AccessControl::WhyNotSet(const User& user) const {
-  if (!register_ || !user.LimitsDatabases() || !member_.node().peers().status().has_release_03())
-    return "";
-  return "ERR a limit to some databases needs release 0.4 on all members of the cluster";
-}
-
 void AccessControl::Set(const User& user, Now now) {
   if (register_) Announce(register_->Set(user, now.unix_ms()));
   Adopt(user.name(), user);
@@ -241,10 +235,7 @@ void AccessControl::NoteFiles(Users in_files) {
 // ---- other members
 
 void AccessControl::Tell(cluster::NodeId peer, std::string_view records) {
-  cluster::Peers& peers = member_.node().peers();
-  const std::string told =
-      peers.status().IsOfRelease03(peer) ? UsersForRelease03(records) : std::string(records);
-  peers.SendAnyway(peer, cluster::TellUsers{told});
+  member_.node().peers().SendAnyway(peer, cluster::TellUsers{records});
 }
 
 void AccessControl::Announce(std::string_view records, cluster::NodeId but) {

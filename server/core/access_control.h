@@ -44,8 +44,6 @@ class AccessControl {
   // Closes clients that take too long to authenticate, or are too many.
   void LimitStrangers(Now now);
 
-  // Returns the error if a member could not hold the user to its rules, or "".
-  std::string_view WhyNotSet(const User& user) const;
   void Set(const User& user, Now now);
   void Delete(const std::string& name, Now now);
   void Load(Users in_file, Now now);

@@ -235,8 +235,7 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   if (!error.empty() || !options_.keys) return error;
   if (FindsKeys(*command, args) && !member_.node().routing().IsOneTeam()) {
     Span();
-    return "ERR '" + std::string(command->name) +
-           "' is not allowed from a script in a cluster unless one node has all keys";
+    return view_.spoiled_by();
   }
   if (command->HasTrait(kListsKeys) && !TakeAllKeys()) return std::string(kLacksKeys);
   return WhyNotKeys(*command, args);
@@ -251,10 +250,7 @@ std::string BlockRunner::WhyNotKeys(const Command& command, Args args) {
   }
   KeyIndexesOf(command, args, key_indexes_);
   for (const size_t index : key_indexes_) {
-    if (!TakeKey({session_.database, (*stored)[index]})) {
-      return "ERR Script attempted to access keys that do not hash to the same slot: '" +
-             std::string(args[index]) + "'";
-    }
+    if (!TakeKey({session_.database, (*stored)[index]})) return view_.spoiled_by();
   }
   return {};
 }
@@ -265,15 +261,12 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
   if (!declared.empty() && ref == declared[0]) return true;
   if (known_keys_.empty()) known_keys_.insert(declared.begin(), declared.end());
   if (known_keys_.contains(ref)) return true;
-  const std::string_view first = !declared.empty() ? declared[0].key
-                                 : ended_.undeclared.empty()
-                                     ? ref.key
-                                     : std::string_view(ended_.undeclared[0].second);
   const cluster::Routing& routing = member_.node().routing();
-  const bool is_of_team = routing.AreOfOneTeam(first, ref.key);
   // Among several teams, a block without a declared key runs at any node.
-  const bool is_here = is_of_team && (!declared.empty() || routing.IsOneTeam());
-  if (!is_here && (Span() || !is_of_team)) return false;
+  if (declared.empty() ? !routing.IsOneTeam() : !routing.AreOfOneTeam(declared[0].key, ref.key)) {
+    Span();
+    return false;
+  }
   ended_.undeclared.emplace_back(ref.database, ref.key);
   known_keys_.insert({ref.database, undeclared_names_.emplace_front(ref.key)});
   ended_.must_run_again |= !options_.is_up_to_date(ref);
@@ -287,11 +280,9 @@ bool BlockRunner::TakeAllKeys() {
   return options_.keys->empty() ? TakeKey({session_.database, ""}) : options_.has_all_keys();
 }
 
-// Ends the block without changes, so that its gateway runs it as a spanning block. Returns false,
-// and does nothing, beside a node of release 0.3.
-bool BlockRunner::Span() {
-  if (member_.node().routing().MaySpan()) Refuse({kCrossSlot, Status::kSpans});
-  return refusal_.has_value();
+// Ends the block without changes, so that its gateway runs it as a spanning block.
+void BlockRunner::Span() {
+  Refuse({kCrossSlot, Status::kSpans});
 }
 
 void BlockRunner::Refuse(const Failure& refusal) {

@@ -128,7 +128,7 @@ class BlockRunner final : ScriptHost {
   std::string WhyNotKeys(const Command& command, Args args);
   bool TakeKey(const cluster::KeyRef& ref);
   bool TakeAllKeys();
-  bool Span();
+  void Span();
   void Refuse(const Failure& refusal);
   bool IsUnchanged(const ForwardedTransaction::Watched& watched);
 

@@ -8,11 +8,9 @@
 #include "cluster/base/rendezvous.h"
 #include "server/core/block_runner.h"
 #include "server/core/shared_functions.h"
-#include "server/peers/node_driver.h"
 #include "server/text/log.h"
 #include "server/transfer/growing_file.h"
 #include "server/transfer/moment_export.h"
-#include "server/transfer/scan_export.h"
 
 namespace cartwheel::server {
 namespace {
@@ -27,19 +25,12 @@ struct Exporter::Job {
       : rdb({EncodingsOf(exporter.config_), note}, DumpOfFunctions(exporter.blocks_)),
         progress("exporting", now.monotonic_us),
         has_room_us(now.monotonic_us) {
-    const Member& member = exporter.post_.member();
-    if (!with_keys) {
-      rdb.End();
-    } else if (member.has_peers() && !member.node().routing().MaySpan()) {
-      keys = std::make_unique<ScanExport>(exporter.dialer_, member, exporter.config_.databases);
-    } else {
-      keys = std::make_unique<MomentExport>(exporter.post_);
-    }
+    with_keys ? void(keys.emplace(exporter.post_)) : rdb.End();
     exporter.Wake();
   }
 
   RdbWriter rdb;
-  std::unique_ptr<KeyExport> keys;
+  std::optional<MomentExport> keys;
   Progress progress;
   Caller caller;
   SessionId replica = 0;  // instead of a caller
@@ -48,14 +39,9 @@ struct Exporter::Job {
   int64_t has_room_us;  // when the client or the disk last kept up
 };
 
-Exporter::Exporter(Dialer& dialer, const Config& config, PostOffice& post,
-                   const BlockRunner& blocks, Clients& clients, uint64_t seed)
-    : dialer_(dialer),
-      config_(config),
-      post_(post),
-      blocks_(blocks),
-      clients_(clients),
-      random_state_(seed) {}
+Exporter::Exporter(const Config& config, PostOffice& post, const BlockRunner& blocks,
+                   Clients& clients, uint64_t seed)
+    : config_(config), post_(post), blocks_(blocks), clients_(clients), random_state_(seed) {}
 
 Exporter::~Exporter() = default;
 

@@ -11,7 +11,6 @@
 #include "server/core/own_client.h"
 #include "server/peers/member.h"
 #include "server/text/progress.h"
-#include "server/transfer/source_link.h"
 
 namespace cartwheel::server {
 
@@ -21,8 +20,8 @@ class PostOffice;
 class Exporter {
  public:
   // All references outlive it.
-  Exporter(Dialer& dialer, const Config& config, PostOffice& post, const BlockRunner& blocks,
-           Clients& clients, uint64_t seed);
+  Exporter(const Config& config, PostOffice& post, const BlockRunner& blocks, Clients& clients,
+           uint64_t seed);
   ~Exporter();
 
   // Returns why it cannot be done, or "". Then the file is the client's reply.
@@ -53,7 +52,6 @@ class Exporter {
   std::optional<std::string> Continue(Job& job, Now now);
   void End(Job& job, const std::string& error, Now now);
 
-  Dialer& dialer_;
   const Config& config_;
   PostOffice& post_;
   const BlockRunner& blocks_;

@@ -55,23 +55,20 @@ void Scripts::RunHere(CommandContext& context) {
   context.reply.Raw(ended->reply.bytes);
 }
 
-// Sends the command to the coordinator of its keys. One that lacks a script asks for it, but not if
-// it is of release 0.3. All nodes know the functions.
+// Sends the command to the coordinator of its keys. One that lacks a script asks for it. All nodes
+// know the functions.
 void Scripts::Forward(CommandContext& context) {
   Session& session = context.session;
   const auto parts = ParseBlockArgs(context.command, context.args);
   if (!parts) return context.reply.Error(parts.error());
-  if (!cluster_->routing().MaySpan() && !cluster_->routing().AreOfOneTeam(parts->keys))
-    return context.reply.Error(kCrossSlot);
-  std::vector<std::string_view> args(context.args.begin(), context.args.end());
+  const Args args = context.args;
   if (context.command.program == Program::kText) {
     const auto loaded = blocks_.MakeEngine().Load(args[1]);
     if (!loaded) return context.reply.Error("ERR " + loaded.error());
   } else if (IsUnknown(context.command, args)) {
     return context.reply.Error(kNoMatchingScript);
   }
-  if (member_.node().peers().status().has_release_03()) NameAsText(context.command, args);
-  cluster_->RunBlock(session, *FindCommand(args[0]), args, &context.command, context.now);
+  cluster_->RunBlock(session, context.command, args, &context.command, context.now);
   // What the script publishes to its own client comes behind its reply.
   if (session.subscribed() && session.replies.has_pending()) session.replies.MakeLastBarrier();
 }

@@ -63,7 +63,7 @@ class Scripts {
   bool MustAwait(const Command& command, Args args, Now now);
   // Whether the command, or the queue of EXEC, writes nothing. A script says so with `no-writes`.
   bool OnlyReads(const Session& session, const Command& command, Args args);
-  // Turns EVALSHA into EVAL, for a transaction or a node of release 0.3. Otherwise the hash
+  // Turns EVALSHA into EVAL, for a transaction. Otherwise the hash
   // travels. So does the hash of a script that this node does not know.
   void NameAsText(const Command& command, std::vector<std::string_view>& args);
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);

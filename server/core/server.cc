@@ -62,8 +62,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
           .own_links = OwnLinks(*this),
           .importer = {transfers_.dialer, options_.config, replica_, member_, clients_, lifecycle_},
           .inspector = Inspector(clients_),
-          .exporter = {transfers_.dialer, options_.config, moments_->post(), blocks_, clients_,
-                       options_.seed},
+          .exporter = {options_.config, moments_->post(), blocks_, clients_, options_.seed},
           .replicas = {options_.config, replica_, member_, clients_, audience_, key_news_}},
       backups_(
           std::make_unique<Backups>(BackupParts{options_.config, member_, replica_.engine(),

@@ -89,9 +89,7 @@ Transactions::Place Transactions::PlaceOf(const Session& session, const QueuedCo
   const User& user = *session.user;
   if (user.Check(command, args, selected) || !user.DeniedOptionOf(command, args, selected).empty())
     return user.LimitsDatabases() ? Place::kEndsBlock : Place::kAfterBlock;
-  const cluster::Routing& routing = cluster_->routing();
-  if (FindsKeys(command, args) ? routing.IsOneTeam() || routing.MaySpan()
-                               : command.HasTrait(kSelects) || RunsOnAnyNode(command))
+  if (FindsKeys(command, args) || command.HasTrait(kSelects) || RunsOnAnyNode(command))
     return Place::kInBlock;
   const bool keeps_order = command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kNeedsReplica) ||
                            command.HasTrait(kAffectsLater);
@@ -150,14 +148,14 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     for (const size_t index : key_indexes_) keys.push_back(args[index]);
   }
   // Listings alone need no majority, so during a failure they run one by one.
-  if (keys.empty() && uses_other_keys && routing.MaySpan() &&
-      (has_script || routing.IsAllWellAtHome()))
+  if (keys.empty() && uses_other_keys && (has_script || routing.IsAllWellAtHome()))
     keys.emplace_back("");  // leads to a coordinator
   if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
-  const bool is_whole = keys.size() <= kMostKeysOfBlock
-                            ? routing.MaySpan() || routing.AreOfOneTeam(keys)
-                            : AreOfOneSlot(keys);
-  if (!is_whole && (uses_other_databases || !MayRunOnSeveralTeams(transaction))) return false;
+  // With watched keys even more keys go as one block, so that no command comes between their check
+  // and the writes.
+  if (keys.size() > kMostKeysOfBlock && !AreOfOneSlot(keys) &&
+      (watched.empty() || uses_other_databases))
+    return false;
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
   keys.erase(end, last);
@@ -186,21 +184,6 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   // So that no later command overtakes it.
   if (uses_other_keys || uses_other_databases) cluster_->AwaitAll(session);
   return true;
-}
-
-// Returns whether a transaction on several teams may run as one block beside release 0.3. It may if
-// it watches keys, so that no command comes between their check and its writes. Only the team of
-// the first watched key then gets a majority, so no command may need a majority for another team.
-bool Transactions::MayRunOnSeveralTeams(const ForwardedTransaction& transaction) {
-  if (transaction.watched.empty() || IsPlanted(Mutation::kIgnoresWatch)) return false;
-  const std::string_view first = transaction.watched[0].ref.key;
-  return std::ranges::none_of(transaction.commands, [&](const auto& args) {
-    const Command& command = *FindByArgs(args);
-    KeyIndexesOf(command, args, key_indexes_);
-    return OrderingOf(command, args) == Ordering::kLinearizable &&
-           (key_indexes_.empty() ||
-            !cluster_->routing().AreOfOneTeam(first, args[key_indexes_[0]]));
-  });
 }
 
 // ---- command by command

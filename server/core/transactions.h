@@ -51,7 +51,6 @@ class Transactions {
                  ForwardedTransaction& transaction);
   bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
                   std::span<const WatchedKey> watched, const Command* counted_as, Now now);
-  bool MayRunOnSeveralTeams(const ForwardedTransaction& transaction);
   void CompareWatched(Session& session, Now now);
   void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
   void RunRest(Session& session, Now now);

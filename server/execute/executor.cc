@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "cluster/base/rendezvous.h"
-#include "cluster/members/peer_status.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/string_bytes.h"
@@ -463,8 +462,7 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .container = container,
               .pages = pages,
               .identities = &identities_,
-              .estimates = &estimates_,
-              .has_release_03 = peers_ != nullptr && peers_->has_release_03()},
+              .estimates = &estimates_},
       out);
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)

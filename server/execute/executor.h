@@ -34,7 +34,6 @@
 #include "server/table/command.h"
 
 namespace cartwheel::cluster {
-class PeerStatus;
 class SharedEviction;
 }  // namespace cartwheel::cluster
 
@@ -98,8 +97,6 @@ class Executor {
 
   // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
   void TellUses(cluster::SharedEviction& eviction) { eviction_ = &eviction; }
-  // The releases of the peers say which formats may be written.
-  void UsePeers(const cluster::PeerStatus& peers) { peers_ = &peers; }
   // Keys come here with their stored names. The rules are for the keys that a command does not
   // name. `tagging` must outlive all further calls.
   void UseTagging(const cluster::Tagging& tagging) { tagging_ = &tagging; }
@@ -182,7 +179,6 @@ class Executor {
   const Config& config_;
   const cluster::Identities& identities_;
   cluster::SharedEviction* eviction_ = nullptr;
-  const cluster::PeerStatus* peers_ = nullptr;
   static inline const cluster::Tagging kNoRules{};
   const cluster::Tagging* tagging_ = &kNoRules;
   Notifications* notifications_ = nullptr;

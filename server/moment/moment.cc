@@ -44,7 +44,6 @@ std::string Moment::Begin(Now now) {
   if (member.has_peers()) {
     const cluster::Node& node = member.node();
     if (!member.WhyNotServing().empty() || !node.in_cluster()) return "this node is in no cluster";
-    if (!node.routing().MaySpan()) return "a member runs release 0.3";
     for (const cluster::NodeId peer : node.ring().near()) {
       if (peer != node.self() && node.routing().IsHealthy(peer)) nodes_.push_back(peer);
     }

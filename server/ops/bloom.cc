@@ -17,11 +17,6 @@ namespace {
 constexpr std::string_view kNoFilter = "ERR not found";
 constexpr std::string_view kBadFilter = "ERR the Bloom filter is ill-formed";
 
-bool MayWriteFilter(const OpInput& in, OpOutput& out) {
-  if (in.has_release_03) out.reply.Error(kTypeOfRelease04);
-  return !in.has_release_03 && CheckType(in.values[0], cluster::Type::kBloom, out);
-}
-
 // The reply ends with the first error.
 void AddToFilter(const BloomAddOp& op, BloomEditor& filter, OpOutput& out) {
   const size_t began = out.reply.size();
@@ -106,7 +101,7 @@ void ReplyChunk(std::string_view word, const cluster::Value& value, const BloomE
 }  // namespace
 
 void Apply(const BloomAddOp& op, const OpInput& in, OpOutput& out) {
-  if (!MayWriteFilter(in, out)) return;
+  if (!CheckType(in.values[0], cluster::Type::kBloom, out)) return;
   const bool reserves = op.form == BloomAddOp::Form::kReserve;
   if (in.values[0] && reserves) return out.reply.Error("ERR item exists");
   if (!in.values[0] && op.form == BloomAddOp::Form::kManyIfExists)
@@ -141,7 +136,7 @@ void Apply(const BloomReadOp& op, const OpInput& in, OpOutput& out) {
 
 // The cursor is the one that BF.SCANDUMP has returned with the chunk, so it names the chunk's end.
 void Apply(const BloomLoadChunkOp& op, const OpInput& in, OpOutput& out) {
-  if (!MayWriteFilter(in, out)) return;
+  if (!CheckType(in.values[0], cluster::Type::kBloom, out)) return;
   if (!in.values[0]) {
     if (op.cursor != 1) return out.reply.Error(kNoFilter);
     auto empty = FilterOfFirstChunk(op.chunk, in.max_string_bytes);

@@ -21,7 +21,6 @@ ParseResult ParseJsonOp(JsonOp op, size_t most_args, Args args, const ParseConte
 }
 
 void Apply(const JsonOp& op, const OpInput& in, OpOutput& out) {
-  if (op.access != Access::kRead && in.has_release_03) return out.reply.Error(kTypeOfRelease04);
   if (op.run != JsonMGet && !CheckTypes(in, cluster::Type::kJson, out)) return;
   const size_t began = out.reply.size();
   JsonCall call(op, in, out, 0);

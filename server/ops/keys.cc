@@ -54,9 +54,10 @@ uint64_t BytesOfCopy(const OpInput& in, size_t key, uint64_t most) {
   constexpr uint64_t kBytesBesideItem = 16;
   uint64_t bytes = in.keys[key].key.size();
   if (!in.values[key]) return bytes;
-  // The zeros of a sparse string count, because its copy has them while a member may be of 0.3.
-  if (const Value& value = *in.values[key]; !cluster::IsCollection(value.type))
-    return bytes + cluster::LengthOf(value);
+  if (const Value& value = *in.values[key]; !cluster::IsCollection(value.type)) {
+    const bool stays_sparse = value.is_sparse && value.unstored == nullptr;
+    return bytes + (stays_sparse ? value.bytes.size() : cluster::LengthOf(value));
+  }
   cluster::Collection& items = *in.collections[key];
   for (uint64_t first = 0; first < items.size() && bytes <= most; first += kItemsAtOnce) {
     items.Range(first, kItemsAtOnce, [&](const cluster::Item& item) {
@@ -252,11 +253,6 @@ void Apply(const RestoreOp& op, const OpInput& in, OpOutput& out) {
   auto restored = DecodeRedisDump(op.payload, in.max_string_bytes,
                                   in.random + static_cast<uint64_t>(in.now_ms));
   if (!restored) return out.reply.Error(restored.error());
-  if (in.has_release_03 && op.payload[0] == static_cast<char>(RdbObject::kModule))
-    return out.reply.Error(kTypeOfRelease04);
-  if (auto* const items = std::get_if<cluster::ElementsChange>(&*restored);
-      items != nullptr && in.has_release_03)
-    DropProducers(*items);
   const bool expires = *op.ttl_ms != 0;
   const auto expire_at = AbsoluteMs(op.absolute ? 0 : in.now_ms, *op.ttl_ms, /*seconds=*/false);
   if (expires && !expire_at) return out.reply.Error(InvalidExpireTime("restore"));

@@ -28,9 +28,6 @@
 
 namespace cartwheel::server {
 
-inline constexpr std::string_view kTypeOfRelease04 =
-    "ERR JSON and Bloom filters need all members to be upgraded from release 0.3";
-
 class EstimateCache;
 
 // How the first key was used, for whoever asks (OBJECT).
@@ -71,7 +68,6 @@ struct OpInput {
   const InPages* pages = nullptr;  // if it is a root that shows them
   const cluster::Identities* identities = nullptr;
   EstimateCache* estimates = nullptr;  // optional: it saves work, and changes no reply
-  bool has_release_03 = false;         // a member may be unable to read the formats of 0.4
 };
 
 struct OpOutput {

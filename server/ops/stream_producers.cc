@@ -107,14 +107,6 @@ std::string MessageIdOf(Args fields_and_values) {
   return id;
 }
 
-void DropProducers(cluster::ElementsChange& restored) {
-  if (restored.type != cluster::Type::kStream) return;
-  const auto dropped = std::ranges::remove_if(restored.puts, [](const auto& put) {
-    return cluster::PartOfStreamItem(put.name) == cluster::StreamPart::kProducer;
-  });
-  restored.puts.erase(dropped.begin(), dropped.end());
-}
-
 // ---- the items
 
 StreamProducers::StreamProducers(cluster::Collection& items, int64_t now_ms)
@@ -243,7 +235,6 @@ void Apply(const XCfgSetOp& op, const OpInput& in, OpOutput& out) {
   if (const auto parsed = ParseProducerSettings(op.options, settings); !parsed)
     return out.reply.Error(parsed.error());
   if (settings == producers.settings()) return out.reply.Ok();
-  if (in.has_release_03) return out.reply.Error(kProducersNeedUpgrade);
   producers.Configure(settings.seconds, settings.messages);
   out.reply.Ok();
 }
@@ -254,7 +245,6 @@ void Apply(const XIdmpRecordOp& op, const OpInput& in, OpOutput& out) {
   if (!Stream(*in.collections[0]).FindEntry(op.id))
     return out.reply.Error("ERR No such message in stream");
   StreamProducers producers(*in.collections[0], in.now_ms);
-  if (in.has_release_03) return out.reply.Error(kProducersNeedUpgrade);
   const auto known = producers.Find(op.name);
   if (known && *known != op.id)
     return out.reply.Error("ERR IID already exists for this producer with a different stream ID");

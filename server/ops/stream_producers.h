@@ -23,9 +23,6 @@
 
 namespace cartwheel::server {
 
-inline constexpr std::string_view kProducersNeedUpgrade =
-    "ERR idempotent producers need release 0.4 on all members of the cluster";
-
 // The defaults and limits are those of Redis.
 struct ProducerSettings {
   static constexpr uint64_t kMostSeconds = 86'400;
@@ -56,8 +53,6 @@ StreamItem ItemOf(MessageName name, MessageReceipt receipt);
 
 // Returns the message's id for IDMPAUTO. The order of the fields does not matter.
 std::string MessageIdOf(Args fields_and_values);
-// Takes the producers out of a restored collection, since release 0.3 cannot place their items.
-void DropProducers(cluster::ElementsChange& restored);
 
 class StreamProducers {
  public:

@@ -319,8 +319,7 @@ void PinLastIds(std::string_view reply, size_t keys, std::vector<std::string>& a
   }
 }
 
-// A group needs no id. So the time of CLAIM travels as an id with the sequence number 1, which
-// release 0.3 ignores.
+// A group needs no id. So the time of CLAIM travels as an id with the sequence number 1.
 std::string AwaitedEntries::Encode() const {
   StreamId id = group ? StreamId{} : after;
   if (claims_after_ms) id = {static_cast<uint64_t>(*claims_after_ms), 1};

@@ -126,7 +126,6 @@ std::optional<StreamId> AddEntryAndTrim(const XAddOp& op, const OpInput& in, OpO
 }
 
 void AddEntryOnce(const XAddOp& op, const OpInput& in, OpOutput& out) {
-  if (in.has_release_03) return out.reply.Error(kProducersNeedUpgrade);
   const std::string message = op.idempotence.size() == 1 ? MessageIdOf(op.fields_and_values)
                                                          : std::string(op.idempotence[1]);
   const MessageName name{op.idempotence[0], message};
@@ -246,7 +245,6 @@ void Apply(const ExtendStreamOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckType(in.values[0], cluster::Type::kStream, out)) return;
   auto part = DecodePartOfStream(op.payload, in.max_string_bytes);
   if (!part) return out.reply.Error(part.error());
-  if (in.has_release_03) DropProducers(*part);
   cluster::Collection& items = *in.collections[0];
   for (const cluster::ElementsChange::Put& put : part->puts)
     items.Put(

@@ -25,14 +25,12 @@ void Availability::OnMessage(cluster::NodeId from, const cluster::Message& messa
   }
 }
 
-// A node of release 0.3 is never told Started, so it chooses a coordinator of its own release
-// (cluster/decision/release_03.h).
 void Availability::Tell(cluster::NodeId peer) {
   if (!peers_.health().IsLinked(peer)) return;
   if (drains_until_us_) {
     peers_.SendAnyway(peer, cluster::Stopping{});
     awaited_.insert(peer);
-  } else if (!is_starting_ && !peers_.status().IsOfRelease03(peer)) {
+  } else if (!is_starting_) {
     peers_.SendAnyway(peer, cluster::Started{});
   }
 }

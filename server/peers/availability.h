@@ -34,8 +34,7 @@ class Availability {
   void SetStarting(bool is_starting);
   // Does nothing if the drain has begun before.
   void BeginDrain(int64_t now_us);
-  // Returns the peers that are still to release this node: not silent ones, nor those of an earlier
-  // version.
+  // Returns the peers that are still to release this node, without the silent ones.
   std::vector<cluster::NodeId> Awaited() const;
   bool IsOverdue(int64_t now_us) const { return drains_until_us_ && now_us >= *drains_until_us_; }
 

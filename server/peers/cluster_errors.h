@@ -83,7 +83,8 @@ inline constexpr Failure kHoldsLost = {
     "TRYAGAIN other commands have taken the keys of this one again and again; nothing was done",
     Status::kRetry};
 
-// A client gets this error only while a member runs release 0.3.
+// The gateway then runs a spanning block. If that has failed before, the client gets the next
+// error.
 inline constexpr Failure kTooLargeToBorrow = {
     "CROSSSLOT the keys are on different nodes, and one holds a collection of more than 16 MiB; "
     "give them one hash tag",
@@ -91,8 +92,6 @@ inline constexpr Failure kTooLargeToBorrow = {
 inline constexpr std::string_view kLargeNeedsMajorities =
     "NOREPLICAS the keys are on different nodes, and one holds a collection of more than 16 MiB, "
     "which needs a majority of the owners of each key; nothing was done";
-inline constexpr std::string_view kSwapNeedsOneTeam =
-    "ERR SWAPDB needs a cluster in which every node has all keys";
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot";
 

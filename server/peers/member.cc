@@ -31,7 +31,6 @@ Member::Member(const Options& options, const Config& config, ClusterKeys& keys,
     }
     node_driver_ = std::make_unique<NodeDriver>(replica, config, *options.cluster);
     executor.TellUses(node().repair().eviction());
-    executor.UsePeers(node().peers().status());
     executor.UseTagging(node_driver_->options().tagging);
     AwaitPeers(now);
   }
@@ -214,12 +213,6 @@ ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) con
 
 void Member::LearnClientAddress(cluster::NodeId peer, ClientAddress address) {
   client_addresses_[peer] = std::move(address);
-}
-
-void Member::LearnProtocol(cluster::NodeId peer, uint16_t newest) {
-  const bool is_of_release_03 = newest == cluster::kOldestProtocol;
-  node().peers().status().SetOfRelease03(peer, is_of_release_03);
-  if (membership_driver_ != nullptr) membership_driver_->SetOfRelease03(peer, is_of_release_03);
 }
 
 cluster::Acquaintance Member::WhatIsKnownOf(cluster::NodeId peer) const {

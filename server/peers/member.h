@@ -102,8 +102,6 @@ class Member {
   // Returns the peers whose links are up, each with the Unix time in ms at which its link came up.
   const std::map<cluster::NodeId, int64_t>& links() const { return links_; }
   void LearnClientAddress(cluster::NodeId peer, ClientAddress address);
-  // Call before PeerUp, with the newest protocol that the peer speaks.
-  void LearnProtocol(cluster::NodeId peer, uint16_t newest);
   // Returns what this node knows of the peer's process, to be sent in the handshake. From that the
   // peer can tell if it is a duplicate or was restored from a backup.
   cluster::Acquaintance WhatIsKnownOf(cluster::NodeId peer) const;

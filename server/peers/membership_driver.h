@@ -53,9 +53,6 @@ class MembershipDriver {
                                Now now);
   void Replied(const cluster::NodeAddress& to, const cluster::JoinReply& reply, Now now);
   void NotAnswered(const cluster::NodeAddress& to, Now now);
-  void SetOfRelease03(cluster::NodeId peer, bool is_of_it) {
-    membership_.roster().SetOfRelease03(peer, is_of_it);
-  }
   void PeerUp(cluster::NodeId peer) { membership_.PeerUp(peer); }
   void PeerDown(cluster::NodeId peer) { membership_.PeerDown(peer); }
   // Messages that are not about it are passed over.

@@ -47,7 +47,7 @@ UvPeers::UvPeers(UvLoop& loop, ClusterConfig config, uint64_t boot_nonce, uint64
   own_ = {.cluster_id = config_.cluster_id,
           .node = config_.self,
           .boot_nonce = boot_nonce,
-          .flags = cluster::kFlagsOfRelease03 |
+          .flags = cluster::kRequiredFlags |
                    (cluster::RingHashInUse() == cluster::RingHash::kMd5 ? cluster::kRingOfMd5 : 0),
           .client_port = static_cast<uint16_t>(config_.client_port),
           .client_host = config_.client_host,
@@ -345,7 +345,7 @@ std::optional<std::string> UvPeers::OnOutgoing(UvPeerLink& link, const cluster::
   const LinkVerdict verdict = peer.links.OnOutgoing(hello.boot_nonce, loop_.now().monotonic_us);
   if (verdict == LinkVerdict::kCloned) return RunsTwice(hello.node);
   if (verdict == LinkVerdict::kReplacesOther) std::exchange(peer.incoming, nullptr)->Close();
-  loop_.server().parts().member.LearnProtocol(hello.node, hello.newest_protocol);
+  loop_.server().parts().member.node().peers().version().Learn(hello.node, hello.newest_protocol);
   loop_.server().parts().member.LearnClientAddress(
       hello.node, {hello.client_host, hello.client_port, hello.client_tls_port});
   loop_.server().parts().replica.incarnations().runs().Learn(hello.node,

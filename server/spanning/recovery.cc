@@ -12,7 +12,7 @@ void Recovery::Beat() {
   std::erase_if(under_way_, [](const auto& each) { return each.second.is_done(); });
   cluster::BlockRecords& records = replica_.block_records();
   std::map<Work, Found> due;
-  std::vector<std::string> gone;  // as after a run of release 0.3, which does not keep the list
+  std::vector<std::string> gone;  // listed, but without a record
   for (const auto& [name, record] : records.all()) {
     const Work work(record.name.block, record.name.kind);
     if (!IsDue(record) || under_way_.contains(work)) continue;

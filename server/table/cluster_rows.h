@@ -50,8 +50,7 @@ inline constexpr Command kClusterRows[] = {
          "which agree on it within a round trip. Keys are then moved while clients go on; CLUSTER "
          "PLAN and INFO show how far they are. Refused while a member that has to take part "
          "cannot be reached, with the reason. A node that waits for the others of cluster-join to "
-         "create a cluster begins without them. YES changes nothing; release 0.3 needs it for some "
-         "plans."},
+         "create a cluster begins without them. YES changes nothing."},
     {.name = "cluster|copies",
      .arity = 3,
      .flags = kAdmin | kStale | kNoAsyncLoading,

@@ -59,15 +59,13 @@ void RuleProposals::PeerUp(cluster::NodeId peer) {
 }
 
 void RuleProposals::Tell(cluster::NodeId peer) {
-  cluster::Peers& peers = member_.node().peers();
-  if (!peers.status().IsOfRelease03(peer)) peers.SendAnyway(peer, told_[member_.self()]);
+  member_.node().peers().SendAnyway(peer, told_[member_.self()]);
 }
 
 LearntRules RuleProposals::ForPlan(size_t more_owners) const {
   constexpr uint64_t kBytesThatFitAnywhere = 256 << 20;
   const cluster::Topology* const topology = member_.driver()->membership().topology();
   if (topology == nullptr || topology->tagging.change ||
-      member_.node().peers().status().may_have_release_03() ||
       std::ranges::any_of(topology->members, &cluster::TopologyMember::gone))
     return {};
   std::vector<cluster::ProposedRule> all;

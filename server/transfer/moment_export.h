@@ -9,16 +9,19 @@
 #include <string>
 
 #include "server/moment/moment_reader.h"
-#include "server/transfer/key_export.h"
+#include "server/text/now.h"
+#include "server/text/progress.h"
+#include "server/transfer/rdb_writer.h"
 
 namespace cartwheel::server {
 
-class MomentExport final : public KeyExport {
+class MomentExport {
  public:
   // `post` must outlive this object.
   explicit MomentExport(PostOffice& post) : post_(post) {}
 
-  std::string Work(RdbWriter& rdb, Progress& progress, Now now) override;
+  // Adds the next keys, and ends the file behind the last. Returns why it has failed, or "".
+  std::string Work(RdbWriter& rdb, Progress& progress, Now now);
 
  private:
   PostOffice& post_;

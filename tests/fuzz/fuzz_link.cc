@@ -81,7 +81,9 @@ class Told {
     Require(proven_, "only with who knows the secret");
     Require(event.peer.cluster_id == kOwn.cluster_id, "only with this cluster");
     Require(event.peer.node == kPeer, "only with a member, and never with itself");
-    Require(CommonProtocol(kOwn, event.peer).has_value(), "only in a protocol that both speak");
+    Require(event.peer.newest_protocol >= kOldestProtocol &&
+                event.peer.oldest_protocol <= kNewestProtocol,
+            "only in a protocol that both speak");
     established_ = true;
     text_ += "established\n";
   }

@@ -192,7 +192,8 @@ class ClusterTester {
   void LearnReleases(size_t node) {
     for (size_t peer = 0; peer < servers_.size(); ++peer) {
       if (peer != node)
-        at(node).server().parts().member.LearnProtocol(IdOf(peer), cluster::kNewestProtocol);
+        at(node).server().parts().member.node().peers().version().Learn(IdOf(peer),
+                                                                        cluster::kNewestProtocol);
     }
   }
   bool StandsStill(size_t node) const { return frozen_.contains(node) || stalled_.contains(node); }

@@ -148,8 +148,10 @@ class MembershipTester {
           continue;
         }
         links_.insert({a, b});
-        at(a).server().parts().member.LearnProtocol(IdOf(b), cluster::kNewestProtocol);
-        at(b).server().parts().member.LearnProtocol(IdOf(a), cluster::kNewestProtocol);
+        at(a).server().parts().member.node().peers().version().Learn(IdOf(b),
+                                                                     cluster::kNewestProtocol);
+        at(b).server().parts().member.node().peers().version().Learn(IdOf(a),
+                                                                     cluster::kNewestProtocol);
         at(a).server().PeerUp(IdOf(b), at(a).now());
         at(b).server().PeerUp(IdOf(a), at(b).now());
       }

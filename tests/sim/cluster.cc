@@ -53,17 +53,15 @@ Cluster::Cluster(const ClusterSetup& setup)
   std::optional<cluster::Topology> topology;
   if (moves_) topology = setup.topology ? *setup.topology : FirstTopology(setup);
   for (Host host = 0; host < setup.nodes; ++host) {
-    nodes_.push_back(
-        std::make_unique<Node>(NodeOptions{.host = host,
-                                           .members = Members(setup.nodes),
-                                           .topology = topology,
-                                           .moves_at_once = setup.moves_at_once,
-                                           .levels = setup.levels,
-                                           .config = setup.config,
-                                           .seed = random_.Next(),
-                                           .skew_us = setup.skews_us[host],
-                                           .checks_feed = setup.checks_feed,
-                                           .plays_release_03 = setup.plays_release_03}));
+    nodes_.push_back(std::make_unique<Node>(NodeOptions{.host = host,
+                                                        .members = Members(setup.nodes),
+                                                        .topology = topology,
+                                                        .moves_at_once = setup.moves_at_once,
+                                                        .levels = setup.levels,
+                                                        .config = setup.config,
+                                                        .seed = random_.Next(),
+                                                        .skew_us = setup.skews_us[host],
+                                                        .checks_feed = setup.checks_feed}));
   }
   started_us_.resize(setup.nodes);
   turn_scheduled_.resize(setup.nodes);
@@ -221,7 +219,6 @@ void Cluster::RunTurn(Host node) {
   PassQuestions(node);
   HangUpOnOthers(node);
   ScheduleWork(node);
-  if (nodes_[node]->plays_release_03() && nodes_[node]->has_inputs()) ScheduleTurn(node);
 }
 
 // Those who are no members for it. They notice.
@@ -280,7 +277,6 @@ void Cluster::Handle(const DatagramArrives& event) {
 void Cluster::InformNodes() {
   for (auto& [node, input] : wires_.TakeInputs()) {
     auto* const up = std::get_if<Node::PeerIsUp>(&input);
-    if (up != nullptr) up->is_of_release_03 = nodes_[up->peer]->plays_release_03();
     if (up != nullptr && nodes_[up->peer]->running()) {
       const cluster::Runs& runs = nodes_[up->peer]->store().incarnations().runs();
       up->run = runs.own();

@@ -33,10 +33,9 @@ struct ClusterSetup {
   size_t moves_at_once = 64;
   std::optional<cluster::Topology> topology;  // to begin with instead; it needs `moves`
   bool contexts = false;                      // the server has the commands for them
-  bool replays = false;           // messages between nodes come twice, late and out of order
-  bool tells_messages = false;    // for the story; slow
-  bool checks_feed = false;       // slow too
-  bool plays_release_03 = false;  // each node, until Node::Upgrade
+  bool replays = false;         // messages between nodes come twice, late and out of order
+  bool tells_messages = false;  // for the story; slow
+  bool checks_feed = false;     // slow too
 };
 
 class Cluster {

@@ -69,8 +69,6 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
     membership.moves_at_once = options_.moves_at_once;
     membership.auto_commit = cluster::AutoCommit::kNo;
   }
-  const bool is_upgrade = !plays_release_03_ && !played_terms_.empty();
-  if (is_upgrade) ForgetLogs();
   auto store = cluster::Replica::Open(
       *engine_, {.actor_seed = random_.Next(),
                  .may_have_lost_writes = engine_->persistence().damaged_bytes > 0,
@@ -78,10 +76,6 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                  .always_durable = options_.config.appendfsync == storage::Durability::kAlways,
                  .ownership = members ? server::OwnershipOf(*members) : cluster::Ownership{}});
   if (!store) return store.error().message;
-  if (is_upgrade) {
-    for (const auto& [partition, term] : std::exchange(played_terms_, {}))
-      store->promises().Promise(partition, term);
-  }
   server::ServerOptions options{.config = options_.config,
                                 .run_id = std::string(40, 'a'),
                                 .executable = "cartwheel-server",
@@ -93,9 +87,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                                 .identity = cluster::DeriveIdentity("the cluster's secret")};
   server_ = std::make_unique<server::Server>(std::move(options), *std::move(store),
                                              machine_.clock().At(now_us));
-  if (plays_release_03_) played_.emplace(ring());
   if (options_.checks_feed)
-
     feed_checker_.emplace(server_->parts().replica, machine_.clock().At(now_us).unix_ms());
   return std::nullopt;
 }
@@ -161,18 +153,12 @@ void Node::Handle(const Closed& input, server::Now /*now*/) {
 void Node::Handle(const PeerIsUp& input, server::Now now) {
   std::ignore = server_->parts().member.HearOfSelf(NodeIdOf(input.peer), {.run = input.known}, now);
   server_->parts().replica.incarnations().runs().Learn(NodeIdOf(input.peer), input.run);
-  if (!played_) {
-    server_->parts().member.LearnProtocol(NodeIdOf(input.peer), input.is_of_release_03
-                                                                    ? cluster::kOldestProtocol
-                                                                    : cluster::kNewestProtocol);
-  } else if (!input.is_of_release_03) {
-    played_->UpgradedPeerUp(NodeIdOf(input.peer));
-  }
+  server_->parts().member.node().peers().version().Learn(NodeIdOf(input.peer),
+                                                         cluster::kNewestProtocol);
   server_->PeerUp(NodeIdOf(input.peer), now);
 }
 
 void Node::Handle(const PeerIsDown& input, server::Now now) {
-  if (played_) played_->PeerDown(NodeIdOf(input.peer));
   server_->PeerDown(NodeIdOf(input.peer), now);
 }
 
@@ -182,7 +168,6 @@ void Node::Handle(const FromPeer& input, server::Now now) {
                  "frames between nodes are whole");
   const auto message = cluster::DecodeMessage(reader.frame());
   storage::Check(message.has_value(), "nodes send each other what they can decode");
-  if (played_ && !input.is_translated) played_->Hear(NodeIdOf(input.peer), *message);
   server_->ReceiveFromPeer(NodeIdOf(input.peer), *message, now);
 }
 
@@ -268,41 +253,11 @@ Node::Output Node::TakeOutput(server::Now now) {
     output.datagrams.push_back({HostOf(peer), std::move(bytes)});
   }
   for (ToPeer& to : output.to_peers) to.bytes = server_->TakePeerOutput(NodeIdOf(to.peer));
-  if (played_) SpeakAsRelease03(output);
   return output;
-}
-
-void Node::SpeakAsRelease03(Output& output) {
-  for (ToPeer& to : output.to_peers) {
-    if (played_->IsUpgraded(NodeIdOf(to.peer)))
-      played_->Say(NodeIdOf(to.peer), std::exchange(to.bytes, {}));
-  }
-  for (auto& [peer, bytes] : played_->TakeOutput())
-    output.to_peers.push_back({HostOf(peer), std::move(bytes)});
-  for (auto& [peer, frame] : played_->TakeAnswers())
-    Give(FromPeer{HostOf(peer), std::move(frame), /*is_translated=*/true});
-}
-
-void Node::NoteTermsOfPartitions() {
-  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
-    const cluster::OwnTeam* const team = server_->parts().member.node().teams().Touch(partition);
-    if (team != nullptr) played_terms_[partition] = team->replica().log().state().promised;
-  }
-}
-
-// Release 0.3 does not count the losses of its disk either.
-void Node::ForgetLogs() {
-  engine_->Delete(storage::Keyspace::kMeta, "losses");
-  for (const cluster::TeamId& team : cluster::TeamStore::List(*engine_)) {
-    cluster::TeamStore log(*engine_, team);
-    log.Load();
-    log.Erase();
-  }
 }
 
 Node::Output Node::Stop(int64_t now_us) {
   Output output = RunTurn(now_us);
-  if (played_) NoteTermsOfPartitions();
 
   // Where it fails, the next start takes the writes since the last sync for lost.
   std::ignore = server_->parts().replica.MarkEnd();
@@ -326,7 +281,6 @@ void Node::LosePower(int64_t now_us) {
 
 void Node::EndProcess() {
   feed_checker_.reset();
-  played_.reset();
   server_.reset();
   engine_.reset();
   clients_.clear();

@@ -16,7 +16,6 @@
 #include "tests/sim/check_replicas.h"
 #include "tests/sim/feed_checker.h"
 #include "tests/sim/machine.h"
-#include "tests/sim/played_release_03.h"
 
 namespace cartwheel::sim {
 
@@ -31,7 +30,6 @@ struct NodeOptions {
   uint64_t seed = 0;
   int64_t skew_us = 0;
   bool checks_feed = false;
-  bool plays_release_03 = false;  // until Upgrade
 };
 
 constexpr cluster::NodeId NodeIdOf(Host host) {
@@ -57,7 +55,6 @@ class Node {
     Host peer = 0;
     cluster::Run run{};    // of the peer
     cluster::Run known{};  // of this node, as the peer knows it
-    bool is_of_release_03 = false;
   };
   struct PeerIsDown {
     Host peer = 0;
@@ -65,7 +62,6 @@ class Node {
   struct FromPeer {
     Host peer = 0;
     std::string frame;
-    bool is_translated = false;  // by PlayedRelease03
   };
   struct Datagram {
     std::string bytes;
@@ -125,16 +121,7 @@ class Node {
   void Kill();
   void LosePower(int64_t now_us);
 
-  bool plays_release_03() const { return plays_release_03_; }
-  // After Stop. The next process finds the terms of partitions and no log, as release 0.3 leaves
-  // it.
-  void Upgrade() { plays_release_03_ = false; }
-
   // While it runs.
-  bool HasLostVote(cluster::Partition partition) {
-    const cluster::OwnTeam* const team = server_->parts().member.node().teams().Touch(partition);
-    return team != nullptr && team->replica().log().state().has_lost_data;
-  }
   bool HasUnappliedEntries() const {
     return server_->parts().member.node().teams().WithUnappliedWrites().any();
   }
@@ -180,9 +167,6 @@ class Node {
   void Handle(const Operate& input, server::Now now);
   void Handle(const Asked& /*input*/, server::Now /*now*/) {}
   Output TakeOutput(server::Now now);
-  void SpeakAsRelease03(Output& output);
-  void NoteTermsOfPartitions();
-  void ForgetLogs();
   void EndProcess();
 
   const NodeOptions options_;
@@ -191,9 +175,6 @@ class Node {
   std::unique_ptr<storage::Engine> engine_;
   std::unique_ptr<server::Server> server_;
   std::optional<FeedChecker> feed_checker_;
-  bool plays_release_03_ = options_.plays_release_03;
-  std::optional<PlayedRelease03> played_;
-  std::map<cluster::Partition, cluster::Term> played_terms_;  // at the last Stop
   uint64_t life_ = 0;
   // As if it were on a disk of its own that nothing happens to: who loses what it has promised as a
   // voter is another node, with another id.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <memory>
-#include <numeric>
 #include <optional>
 #include <ranges>
 #include <set>
@@ -32,7 +31,6 @@ struct Shape {
   size_t nodes;
   uint8_t copies;
   Kind kind;
-  bool upgrades;
   size_t in_home = copies;  // with kRegions
   bool spans = false;
   bool retags = false;
@@ -41,12 +39,12 @@ struct Shape {
   static Shape Draw(size_t nodes, Random& random) {
     const uint8_t copies = nodes >= 5 && random.Percent(40) ? 5 : 3;
     const auto kind = static_cast<Kind>(nodes > copies ? random.Below(3) : 0);
-    return {nodes, copies, kind, random.Percent(25)};
+    return {nodes, copies, kind};
   }
   static Shape DrawSpanning(size_t nodes, Random& random) {
     const uint8_t copies = nodes >= 7 && random.Percent(25) ? 5 : 3;
     const auto kind = static_cast<Kind>(random.Below(nodes > copies + 1U ? 3 : 2));
-    return {nodes, copies, kind, /*upgrades=*/false, /*in_home=*/copies + 1U, /*spans=*/true};
+    return {nodes, copies, kind, /*in_home=*/copies + 1U, /*spans=*/true};
   }
   static Shape DrawWithTags(size_t nodes, Random& random) {
     Shape shape = DrawSpanning(nodes, random);
@@ -61,7 +59,6 @@ ClusterSetup SetupOf(const Shape& shape, Random& random) {
   setup.seed = random.Next();
   setup.nodes = shape.nodes;
   setup.clients = 0;
-  setup.plays_release_03 = shape.upgrades;
   setup.skews_us.resize(shape.nodes);
   setup.levels.n = shape.copies;
   setup.levels.r = setup.levels.w = static_cast<uint8_t>(cluster::MajorityOf(shape.copies));
@@ -96,10 +93,9 @@ class World {
     cluster_.network().SetResentAfter(kLongestResendUs);
     cluster_.Tell("there are " + std::to_string(shape_.copies) + " copies");
     AwaitHealth();
-    if (shape_.upgrades) Upgrade();
     if (shape_.retags && random_.Percent(25)) FillSeveralBatches();
     if (shape_.kind != Shape::Kind::kRegions && random_.Percent(30)) Calm();
-    for (int i = shape_.upgrades ? 1 : 0; i < 2 && options_.faults; ++i) Storm();
+    for (int i = 0; i < 2 && options_.faults; ++i) Storm();
     Note(cluster_.violations());
     result_.trace = cluster_.trace().hash();
     result_.virtual_us = cluster_.now_us();
@@ -116,7 +112,6 @@ class World {
     std::unique_ptr<Caller> caller;
     std::optional<OrderLedger::Command> command;
     int64_t next_us = 0;
-    bool rests = false;
   };
 
   Host AnyNode() { return random_.Below(shape_.nodes); }
@@ -170,7 +165,7 @@ class World {
       return;
     }
     const bool is_due = load == Load::kOnPair || cluster_.now_us() >= worker.next_us;
-    if (load == Load::kNone || !is_due || worker.rests || !cluster_.node(host).running()) return;
+    if (load == Load::kNone || !is_due || !cluster_.node(host).running()) return;
     if (worker.caller == nullptr) worker.caller = std::make_unique<Caller>(cluster_, host);
     worker.command = load == Load::kOnPair ? ledger_.NextOnPair(pairs_) : ledger_.Next();
     worker.caller->Send(worker.command->words);
@@ -270,36 +265,6 @@ class World {
     });
   }
 
-  // With five copies release 0.3 can tear a block under any fault, so those only upgrade.
-  void Upgrade() {
-    std::vector<Host> hosts(shape_.nodes);
-    std::iota(hosts.begin(), hosts.end(), 0);
-    while (!hosts.empty()) {
-      const auto next = hosts.begin() + static_cast<std::ptrdiff_t>(random_.Below(hosts.size()));
-      Pass(Upto(kSecondUs / 2));
-      const bool is_mixed = hosts.size() < shape_.nodes;
-      while (is_mixed && options_.faults && shape_.copies == 3 && random_.Percent(45))
-        BreakOneThing();
-      RestartUpgraded(*next);
-      hosts.erase(next);
-    }
-    CheckAllKeys();
-  }
-
-  void RestartUpgraded(Host host) {
-    Worker& worker = workers_[host];
-    worker.rests = true;
-    while (worker.command) Pass(1000);
-    worker.caller.reset();
-    cluster_.Stop(host);
-    while (cluster_.node(host).running()) Pass(1000);
-    cluster_.node(host).Upgrade();
-    Pass(Upto(kSecondUs / 2));
-    cluster_.Start(host);
-    worker.rests = false;
-    AwaitLinks();
-  }
-
   void CheckAllKeys() {
     Drain();
     AwaitHealth();
@@ -349,33 +314,6 @@ class World {
       case 2: return CutOff({host});
       default: return random_.Percent(50) ? CutInTurn() : ChangeLinks();
     }
-  }
-
-  // Within the limits of played_release_03.h. It lasts until the other owners have a later term.
-  void BreakOneThing() {
-    while (AnyHasOpenEntry()) Pass(1000);
-    ++result_.faults;
-    const Host host = AnyVictim();
-    const bool breaks_link = random_.Percent(35);
-    if (breaks_link) {
-      Cut(host, AnyVictim(), /*is_one_way=*/false);
-    } else {
-      random_.Percent(50) ? Kill(host) : CutOff({host});
-    }
-    for (Worker& worker : workers_) worker.next_us = 0;
-    Pass(kSecondUs * 3 / 2 + Upto(kSecondUs));
-    std::vector<Host> others = Owners();
-    std::erase(others, host);
-    const Host other = others[random_.Below(others.size())];
-    // An owner that starts empty gets its vote from all others, so not before they are upgraded.
-    const auto has_lost_vote = [this](Host owner) {
-      return cluster_.node(owner).HasLostVote(cluster::PartitionOfKey(prefix_));
-    };
-    if (!breaks_link && !DecidesInTime(other) && std::ranges::none_of(others, has_lost_vote))
-      FailToDecide(other);
-
-    Heal();
-    AwaitLinks();
   }
 
   void Cut(Host from, Host to, bool is_one_way) {
@@ -529,14 +467,6 @@ class World {
     return {};
   }
 
-  void AwaitLinks() {
-    const int64_t end_us = cluster_.now_us() + kLongestRepairUs;
-    do {
-      Pass(kSecondUs / 2);
-    } while (!WhyUnlinked().empty() && cluster_.now_us() < end_us);
-    Pass(kSecondUs / 2);
-  }
-
   std::string WhyUnhealthy() {
     if (!OwnersStay()) return "owners still change: " + cluster_.WhyUnsettled();
     if (std::string why = WhyUnlinked(); !why.empty()) return why;
@@ -568,7 +498,7 @@ class World {
   OrderLedger ledger_{random_.Next(), prefix_, shape_.spans, shape_.copies};
   Cluster cluster_{SetupOf(shape_, random_)};
   std::vector<Worker> workers_{shape_.nodes};
-  const bool exports_ = options_.seed % 3 == 0 && !shape_.upgrades;
+  const bool exports_ = options_.seed % 3 == 0;
   std::optional<RdbClient> rdb_;
   std::function<void(RdbClient::Keys)> on_file_;
   int64_t export_us_ = 0;

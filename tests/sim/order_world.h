@@ -1,7 +1,7 @@
 // Whole clusters under faults that follow each other before any repair has ended: single links
 // that break, also one way, cuts in turn, kills and pauses. Clients at all nodes run blocks on
 // several keys and on large collections throughout. The seed chooses three or five copies, members
-// that join, a second region, and nodes that begin with release 0.3 and upgrade one by one.
+// that join, and a second region.
 // Every third seed also exports RDB files, which count as decisions that read all keys.
 //
 // D1  A decision sees every acknowledged decision.

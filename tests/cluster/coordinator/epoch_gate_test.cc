@@ -19,7 +19,7 @@ constexpr NodeId kOther{3};
 class Epochs : public testing::Test {
  protected:
   Verdict Admit(NodeId from, uint64_t epoch, int64_t now_us = 0) {
-    return gate_.Admit(from, AskPromise{.epoch = epoch}, kOwnEpoch, {.monotonic_us = now_us});
+    return gate_.Admit(from, Read{.epoch = epoch}, kOwnEpoch, {.monotonic_us = now_us});
   }
   std::vector<NodeId> SendersOfParked(int64_t now_us = 0) {
     std::vector<NodeId> senders;

@@ -48,7 +48,7 @@ TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
 // X may have been the only follower with the last entries of A.
 TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskMakesNoMajorityForATerm) {
   const auto has_term = [this](size_t at) {
-    return TeamsOf(at).Touch(Moving())->term() != kNoTerm;
+    return TeamsOf(at).TeamOf(Moving())->term() != kNoTerm;
   };
   ASSERT_TRUE(has_term(kA));
   Stop(kX);
@@ -89,7 +89,7 @@ TEST_F(TeamOfThree, ACoordinatorMayFinishThoughAnOwnerThatStartsDoesNotReachItYe
   EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
   TeamsOf(kA).Leave(Moving(), term);
   Run(40'000);
-  EXPECT_NE(TeamsOf(kX).Touch(Moving())->term(), kNoTerm);
+  EXPECT_NE(TeamsOf(kX).TeamOf(Moving())->term(), kNoTerm);
 }
 
 // Y is back and reaches A. The last that X has heard from A is that it misses Y.
@@ -100,7 +100,7 @@ TEST_F(TeamOfThree, ACoordinatorMayFinishThoughItHasSaidThatItMissesAnOwner) {
   EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
   TeamsOf(kA).Leave(Moving(), term);
   Run(40'000);
-  EXPECT_NE(TeamsOf(kX).Touch(Moving())->term(), kNoTerm);
+  EXPECT_NE(TeamsOf(kX).TeamOf(Moving())->term(), kNoTerm);
 }
 
 TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
@@ -123,7 +123,7 @@ TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
 }
 
 TEST_F(TeamOfThree, HandsOverItsTermThoughItHasDecidedNothing) {
-  const Term term = TeamsOf(kA).Touch(Moving())->term();
+  const Term term = TeamsOf(kA).TeamOf(Moving())->term();
   ASSERT_NE(term, kNoTerm);
   SetRing(State::kPrepare);
   Run(kSecondUs);

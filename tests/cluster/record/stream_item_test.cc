@@ -42,7 +42,7 @@ TEST(StreamItem, HasAPlaceOfItsOwnUnlessBothNumbersAreHuge) {
   }
 }
 
-TEST(StreamItem, HasAPageWhoseStoreKeyIsThatOfRelease03UnlessItsRangeIsFine) {
+TEST(StreamItem, HasAPageWhoseStoreKeyHasOnlyCoarsePlacesUnlessItsRangeIsFine) {
   std::string root;
   EncodeStoreKey({3, "key"}, root);
   for (const PageRange range :

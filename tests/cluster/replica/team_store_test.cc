@@ -27,7 +27,6 @@ class StoredTeam : public testing::Test {
   const TeamId team_ = {NodeId{1}, NodeId{2}, NodeId{3}};
   TeamStore store_{*engine_, team_};
   LogState state_{.promised = 9,
-                  .promised_to_log = 8,
                   .inherited_term = 4,
                   .sealed_epoch = 3,
                   .log = {8, 20, {"short", "", std::string(5000, 'e')}},

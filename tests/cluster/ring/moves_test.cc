@@ -133,9 +133,6 @@ TEST_F(Moves, EndsWhenAMajorityOfTheNewTeamHasWhatTheFormerOneHasDecided) {
   Arrive(kA, 5);
   Arrive(kD, 5);
   EXPECT_FALSE(Next());
-  states_[kC].is_of_release_03 = true;
-  EXPECT_TRUE(Next()) << "that release hands nothing over";
-  states_[kC].is_of_release_03 = false;
   Arrive(kB, 5);
   EXPECT_TRUE(Next());
 }

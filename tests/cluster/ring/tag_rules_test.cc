@@ -69,7 +69,7 @@ TEST(Tagging, AKeyIsPausedOnlyInItsBatch) {
   EXPECT_EQ(tagging.WithPause(kEndPlace).AfterMove().current, tagging.change->next);
 }
 
-TEST(Tagging, ATopologyHasTheFormatOfRelease03AgainWhenItsLastRuleHasGone) {
+TEST(Tagging, ATopologyHasItsFormatWithoutTagsAgainWhenItsLastRuleHasGone) {
   Topology topology = OfOneMember();
   const auto check_bytes = [&topology] {
     const std::string bytes = EncodeTopology(topology);

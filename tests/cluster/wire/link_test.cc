@@ -349,7 +349,7 @@ TEST(Link, AProtocolThatIsNotSpokenIsRefusedWithAnAnswer) {
   later.newest_protocol = kNewestProtocol + 4;
   later.cluster_id = 6;  // which means what it means in that version
   EXPECT_THAT(OnIncoming(FrameOf(later)),
-              ElementsAre("failed: node 2 speaks protocol 5 to 8, this node 3 to 4"));
+              ElementsAre("failed: node 2 speaks protocol 6 to 9, this node 4 to 5"));
   later = HelloOf(kPeer);
   later.newest_protocol = kNewestProtocol + 4;
   EXPECT_THAT(OnIncoming(FrameOf(later) +
@@ -357,33 +357,28 @@ TEST(Link, AProtocolThatIsNotSpokenIsRefusedWithAnAnswer) {
               ElementsAre("established with 2"));
 }
 
-// The flags are those that the releases send.
-Hello HelloOfRelease(uint64_t flags) {
+Hello HelloOfProtocols(Protocol oldest, Protocol newest) {
   Hello hello = HelloOf(kPeer);
-  hello.newest_protocol = 3;
-  hello.flags = flags;
+  hello.oldest_protocol = oldest;
+  hello.newest_protocol = newest;
   return hello;
 }
 
-TEST(Link, ANodeOfRelease03IsLinked) {
-  const std::string hello = FrameOf(HelloOfRelease(524'127));
+TEST(Link, ANodeOfRelease04IsLinkedAndGetsTheFlagsThatItDemands) {
+  const std::string hello = FrameOf(HelloOfProtocols(3, 4));
   EXPECT_THAT(OnIncoming(hello + ProofFrame(LinkEnd::kDialler, hello, FrameOf(HelloOf(kSelf)))),
               ElementsAre("established with 2"));
+  EXPECT_EQ(HelloOf(kSelf).flags, 524'127U);
 }
 
-TEST(Link, AnOlderNodeIsToldToUpgradeThroughRelease03) {
+TEST(Link, AnOlderNodeIsToldToUpgradeThroughRelease04) {
   const std::string reason =
-      "failed: node 2 runs release 0.1 or 0.2; upgrade all members to 0.3 first";
-  Hello answer = HelloOf(kSelf);
-  answer.oldest_protocol = kNewestProtocol;
-  for (const uint64_t flags : {0, 95}) {
-    const Hello old = HelloOfRelease(flags);
-    EXPECT_THAT(OnIncoming(FrameOf(old)), ElementsAre(reason));
-    EXPECT_THAT(OnOutgoing(FrameOf(old)), ElementsAre(reason));
-    IncomingLink link(HelloOf(kSelf), {kKey}, {kSelf, kPeer}, kDeadlineUs);
-    EXPECT_EQ(AnswerTo(link, FrameOf(old)), FrameOf(answer));
-    EXPECT_EQ(CommonProtocol(old, answer), std::nullopt) << "so its own log has a reason too";
-  }
+      "failed: node 2 runs release 0.3 or an earlier one; upgrade all members to 0.4 first";
+  const std::string old = FrameOf(HelloOfProtocols(3, 3));
+  EXPECT_THAT(OnIncoming(old), ElementsAre(reason));
+  EXPECT_THAT(OnOutgoing(old), ElementsAre(reason));
+  IncomingLink link(HelloOf(kSelf), {kKey}, {kSelf, kPeer}, kDeadlineUs);
+  EXPECT_EQ(AnswerTo(link, old), FrameOf(HelloOf(kSelf))) << "so its own log has a reason too";
 }
 
 TEST(Link, ANodeThatIsNoMemberIsRefusedWithoutAnAnswer) {

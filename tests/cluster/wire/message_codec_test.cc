@@ -120,7 +120,6 @@ Message WithoutItsEnd(Message message) {
   if (auto* const copy = std::get_if<Replicate>(&message)) copy->delta.reset();
   if (auto* const read = std::get_if<Read>(&message)) read->pages.reset();
   if (auto* const reply = std::get_if<ReadReply>(&message)) reply->pages.reset();
-  if (auto* const promise = std::get_if<TellPromise>(&message)) promise->received.reset();
   if (auto* const forward = std::get_if<Forward>(&message)) {
     forward->follows = false;
     forward->stamp = {};
@@ -234,7 +233,8 @@ TEST(MessageCodec, FieldsOutOfRangeAreRefused) {
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{}, 1}}}));
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{1}, 0}}}));
   EXPECT_TRUE(refused(Read{.session_dots = {{ActorId{1}, kMaxDotNumber + 1}}}));
-  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{11}}));
+  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{6}}));
+  EXPECT_TRUE(refused(ReplicateReply{.refusal = Refusal{10}}));
   const WriteRange range{.partition = 3, .actor = ActorId{7}, .first = 5, .last = 9};
   const auto asks = [&](WriteRange other) {
     return !refused(AskReceived{.id = {}, .writes = {range, other}});
@@ -262,16 +262,6 @@ TEST(MessageCodec, FieldsOutOfRangeAreRefused) {
   EXPECT_TRUE(refused(Forward{.resp = 1, .session = {}, .arguments = {"GET"}}));
   EXPECT_TRUE(refused(Forward{.resp = 4, .session = {}, .arguments = {"GET"}}));
   EXPECT_TRUE(refused(Forward{.levels = {.r = 4}, .session = {}, .arguments = {"GET"}}));
-}
-
-TEST(MessageCodec, TheNewestProtocolThatBothSpeakIsSpoken) {
-  const auto of = [](uint16_t oldest, uint16_t newest) {
-    return Hello{.oldest_protocol = oldest, .newest_protocol = newest};
-  };
-  EXPECT_EQ(CommonProtocol(of(1, 3), of(2, 5)), 3);
-  EXPECT_EQ(CommonProtocol(of(2, 5), of(1, 3)), 3);
-  EXPECT_EQ(CommonProtocol(of(1, 1), of(1, 1)), 1);
-  EXPECT_EQ(CommonProtocol(of(1, 2), of(3, 4)), std::nullopt);
 }
 
 }  // namespace

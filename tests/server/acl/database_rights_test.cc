@@ -74,17 +74,5 @@ TEST_P(UserOfDatabases, ShowsThemOnlyWhileItIsLimited) {
 INSTANTIATE_TEST_SUITE_P(Nodes, UserOfDatabases, testing::Values(1, 3, 5),
                          testing::PrintToStringParamName());
 
-TEST(UsersForRelease03, AUserOfSomeDatabasesIsOffUntilItsTrueRecordComes) {
-  const UserRecord record{.name = "u", .time_ms = 5, .rules = {"on", "(db=1 +@all)"}};
-  std::string bytes;
-  record.EncodeTo(bytes);
-  bytes = UsersForRelease03(bytes);
-  cluster::ByteReader in(bytes);
-  UserRecord told = UserRecord::Take(in).value();
-  EXPECT_THAT(told.rules, testing::ElementsAre("off"));
-  told.Merge(record);
-  EXPECT_EQ(told, record);
-}
-
 }  // namespace
 }  // namespace cartwheel::server::database_rights_test

@@ -211,7 +211,7 @@ TEST_P(OpenEntries, NeedNoReadWhileAllIsWellAndLeaveNothingBehind) {
   EXPECT_EQ(NodeOf(0).statistics().reads, reads);
   cluster_.Advance(kSecond / 2);
   for (size_t owner = 0; owner < 3; ++owner) {
-    const cluster::OwnTeam& team = *NodeOf(owner).teams().Touch(cluster::PartitionOfKey("{t}"));
+    const cluster::OwnTeam& team = *NodeOf(owner).teams().TeamOf(cluster::PartitionOfKey("{t}"));
     EXPECT_TRUE(team.replica().log().state().log.entries.empty()) << owner;
     EXPECT_TRUE(ReplicaOf(owner).open_keys().empty()) << owner;
   }

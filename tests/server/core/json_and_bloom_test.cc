@@ -191,17 +191,5 @@ TEST(JsonAndBloomOnFiveNodes, AnOptionThatIsSetAtOneNodeHoldsForAllKeys) {
   }
 }
 
-TEST(JsonAndBloomBesideRelease03, NoFormatOfALaterReleaseIsWritten) {
-  ClusterTester cluster(3);
-  cluster.CutOff(2);
-  for (const size_t node : {0U, 1U})
-    cluster.at(node).server().parts().member.LearnProtocol(ClusterTester::IdOf(2),
-                                                           cluster::kOldestProtocol);
-  cluster.Advance(3'000'000);
-  for (const char* const line :
-       {"JSON.SET k $ 1", "BF.ADD k x", "XADD k IDMP p 1 * f v", "ACL SETUSER u db=1"})
-    EXPECT_THAT(cluster.Run(0, "client", line), HasSubstr("release 0.")) << line;
-}
-
 }  // namespace
 }  // namespace cartwheel::server::json_and_bloom_test

@@ -188,20 +188,6 @@ TEST_P(LongStrings, AreCombinedInAnyForm) {
   EXPECT_EQ(Run(2, "BITCOUNT {t}k"), "(integer) 3");
 }
 
-TEST_P(LongStrings, KeepTheFormsOfRelease03WhileAMemberHasIt) {
-  // The owners choose such a member as their coordinator, so that one has to know of another.
-  for (size_t node = 0; node < nodes_.size(); ++node) {
-    At(node).server().parts().member.LearnProtocol(
-        ClusterTester::IdOf(node + 1 == nodes_.size() ? nodes_[0] : nodes_.back()),
-        cluster::kOldestProtocol);
-  }
-  for (const char* line : {"SETBIT {t}k 800000 1", "SETBIT {t}k 5 1", "EXPIRE {t}k 100"}) {
-    Run(0, line);
-    EXPECT_GT(RecordAt(0, "{t}k").size(), 100'000U);
-    EXPECT_FALSE(cluster::PeekIsSpliced(RecordAt(0, "{t}k")));
-  }
-}
-
 INSTANTIATE_TEST_SUITE_P(Nodes, LongStrings, testing::Values(3, 5),
                          testing::PrintToStringParamName());
 

@@ -289,21 +289,6 @@ INSTANTIATE_TEST_SUITE_P(CoordinatorAndFollower, WrongKeyAtOwner,
                                           testing::Values(Harm::kStoreKey,
                                                           Harm::kStoreKeyAndMove)));
 
-// ---- during an upgrade
-
-class Upgrading : public Nodes {
- protected:
-  Upgrading() : Nodes(3) {}
-};
-
-TEST_F(Upgrading, NoNodeDeposesACoordinatorOfRelease03ForAGatewayThatMissesIt) {
-  cluster::Node& upgraded = At(1).server().parts().member.node();
-  upgraded.peers().status().SetOfRelease03(ClusterTester::IdOf(nodes_[0]), true);
-  cluster_.Cut(nodes_[0], nodes_[2]);
-  EXPECT_THAT(Run(2, "SET k v NX"), StartsWith("(error) NOREPLICAS"));
-  EXPECT_EQ(upgraded.statistics().take_overs, 0U);
-}
-
 // ---- keys that a node has only borrowed
 
 class Borrowing : public Nodes {

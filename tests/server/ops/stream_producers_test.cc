@@ -84,24 +84,5 @@ TEST(StreamProducers, ADumpHasThemInTheirOrderIfItIsForRedis88) {
   EXPECT_NE(add("new", "c"), ids["c"]);
 }
 
-TEST(StreamProducers, AreRefusedBesideRelease03) {
-  cluster::SmallCollection items(nullptr, cluster::Type::kStream, {});
-  const std::array<cluster::Collection*, 1> collections = {&items};
-  const std::array<std::optional<cluster::Value>, 1> values{};
-  const std::array<std::string_view, 2> words = {"a", "b"};
-  const OpInput in{.keys = {},
-                   .values = values,
-                   .now_ms = 1,
-                   .max_string_bytes = 100,
-                   .collections = collections,
-                   .has_release_03 = true};
-  std::string bytes;
-  resp::ReplyWriter reply(bytes, resp::Protocol::kResp2);
-  OpOutput out{.changes = {}, .reply = reply};
-  Apply(XAddOp{.fields_and_values = words, .idempotence = words}, in, out);
-  EXPECT_THAT(bytes, HasSubstr("release 0.4"));
-  EXPECT_EQ(items.size(), 0U);
-}
-
 }  // namespace
 }  // namespace cartwheel::server::stream_producers_test

@@ -308,8 +308,6 @@ TEST_F(Tags, WrongRulesAreRefusedAndPlannedOnesCanBeCancelled) {
   EXPECT_THAT(Run("CLUSTER PLAN", 3), HasSubstr("tag rule comes: a* t DB 2"));
   EXPECT_EQ(Run("CLUSTER CANCEL"), "OK");
   EXPECT_EQ(Run("CLUSTER COMMIT"), "(error) ERR nothing is planned");
-  PartsOf(0).member.LearnProtocol(MembershipTester::IdOf(1), cluster::kOldestProtocol);
-  EXPECT_THAT(Run("CLUSTER TAG ADD a* t"), HasSubstr("release 0.3"));
 }
 
 }  // namespace
