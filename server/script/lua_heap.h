@@ -5,7 +5,8 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdlib>
+
+#include "server/script/lua_allocator.h"
 
 namespace cartwheel::server {
 
@@ -31,20 +32,20 @@ class LuaHeap {
   // As lua_Alloc says: returns nullptr if there is no memory, or if `new_size` is 0.
   void* Resize(void* block, size_t old_size, size_t new_size) {
     if (new_size == 0) {
-      std::free(block);
       used_ -= old_size;
-      return nullptr;
+      return allocator_.Resize(block, old_size, 0);
     }
     if (bounded_ && new_size > old_size && used_ + (new_size - old_size) > limit_) {
       exceeded_ = true;
       return nullptr;
     }
-    void* const resized = block == nullptr ? std::malloc(new_size) : std::realloc(block, new_size);
+    void* const resized = allocator_.Resize(block, old_size, new_size);
     if (resized != nullptr) used_ += new_size - old_size;
     return resized;
   }
 
  private:
+  LuaAllocator allocator_;
   size_t limit_;
   size_t crowded_above_;
   size_t used_ = 0;
