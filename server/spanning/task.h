@@ -4,7 +4,7 @@
 // no thread and no scheduler, so a simulation stays repeatable. Destroying a task ends it where it
 // is. A task outlives its call, so what its reference parameters name must outlive the task.
 //
-// A source with tasks needs a compiler option: see SOURCES_WITH_COROUTINES in .ci/units.cmake.
+// g++ miscompiles tasks unless .ci/units.cmake finds them, so a task belongs in a source.
 #pragma once
 
 #include <coroutine>
