@@ -309,6 +309,10 @@ def upgrade_and_go_back(members, earlier, present):
                 for server in servers:
                     restart(server, program, load)
                     load.await_rounds()
+                    wanted = "5" if program is present and server is servers[-1] else "4"
+                    told = {each.info("common_protocol") for each in servers if each.command[0] is present}
+                    if told - {wanted}:
+                        load.faults.append(f"common_protocol is {told} after the restart of {server.name}")
                     if server is servers[0]:
                         check_export(server, load)
                 if program is present:

@@ -55,6 +55,11 @@ TEST_P(SwapDb, DatabasesThatAreTooLargeStayAsTheyAre) {
   EXPECT_EQ(Say({"SWAPDB 0 1", "DBSIZE", "SWAPDB 0 16", "SWAPDB x 0"}), "-ERR 2 -ERR -ERR");
 }
 
+TEST_P(SwapDb, TheZerosOfASparseStringDoNotCount) {
+  EXPECT_EQ(Say({"SETBIT k 4000000000 1", "SWAPDB 0 1", "SELECT 1", "GETBIT k 4000000000"}),
+            "0 OK OK 1");
+}
+
 INSTANTIATE_TEST_SUITE_P(Nodes, SwapDb, testing::Values(1, 3, 5),
                          testing::PrintToStringParamName());
 

@@ -52,6 +52,24 @@ TEST(MembershipDriver, ThreeServersFormAClusterAndServe) {
   }
 }
 
+TEST(MembershipDriver, ANodeOfRelease04MayJoinAndAnOlderOneIsToldToUpgrade) {
+  MembershipTester cluster(1);
+  cluster.BeginAll();
+  cluster.Advance(3 * kSecond);
+  const auto ask = [&](cluster::Protocol newest) {
+    cluster::JoinRequest request;
+    request.oldest_protocol = 3;
+    request.newest_protocol = newest;
+    request.node = cluster::NodeId{7};
+    request.boot_nonce = 7;
+    return cluster.at(0).server().parts().member.driver()->OnRequest(request, "node-7",
+                                                                     cluster.at(0).now());
+  };
+  EXPECT_EQ(ask(4).verdict, cluster::JoinReply::Verdict::kFormed);
+  EXPECT_EQ(ask(3).verdict, cluster::JoinReply::Verdict::kRefused);
+  EXPECT_THAT(ask(3).reason, HasSubstr("upgrade all members to 0.4 first"));
+}
+
 TEST(MembershipDriver, ANodeThatIsInNoClusterServesNoKeys) {
   MembershipTester cluster(3);
   cluster.Begin(1);
