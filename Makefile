@@ -1,4 +1,4 @@
-# The front door. On a fresh Debian 12 `make run` and `make test` are all the set-up there is.
+# The front door. On a fresh Debian 12 or 13 `make run` and `make test` are all the set-up there is.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
 JOBS ?= $(shell nproc)
@@ -30,13 +30,12 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages run cluster cluster-stop server optimized install \
   uninstall package docker docker-up docker-down clean test build format format-check lint tidy headers docs \
-  docs-check nightly asan asan-unit tsan fuzz fuzz-seeds sim sim-mutations compat compat-quick crash locks moves soak soak-outage \
-  loss upgrade-test watch-test package-test docker-test docker-upgrade-test kubernetes-test bench bench-applications \
-  bench-node bench-threads bench-collections bench-large bench-cluster bench-failover bench-repair bench-eviction \
-  bench-migration bench-regions bench-dynamo bench-census bench-backup bench-json backup-test
+  docs-check nightly asan asan-build asan-unit tsan tsan-build fuzz fuzz-seeds sim sim-worlds sim-mutations \
+  mutations-build compat compat-quick crash locks moves soak soak-outage loss previous-server upgrade-test backup-test \
+  watch-test package-test docker-test docker-upgrade-test kubernetes-test debian-13-test arm64-test bench
 
 help:
-	@sed -nE 's/^##@ (.*)/\n\1/p; s/^bench-([a-z]+):.*## /    WHAT=\1\t/p; s/^([a-z-]+):.*## /  \1\t/p' Makefile | \
+	@sed -nE 's/^##@ (.*)/\n\1/p; s/^bench\.([a-z]+) .*## /    WHAT=\1\t/p; s/^([a-z0-9-]+):.*## /  \1\t/p' Makefile | \
 	  expand -t 24 | tail -n +2
 
 # Each names all it needs, so that whoever may not install packages is told once.
@@ -65,10 +64,16 @@ CMAKE_OPTIONS ?=
 server: packages ## build/cartwheel-server alone
 	$(call compile,release,cartwheel-server,-DCARTWHEEL_TESTS=OFF $(CMAKE_OPTIONS))
 
-optimized: run-packages ## build-optimized/cartwheel-server: faster by a training run, and slower to build
+# The training is repeated when a source or an option has changed.
+TRAINED := build-optimized/trained-$(firstword $(shell cksum <<< "$(CMAKE_OPTIONS)"))
+$(TRAINED): CMakeLists.txt .ci/units.cmake $(shell find resp storage cluster server -type f ! -name '*.md' 2> /dev/null)
+	@rm -f build-optimized/trained-*
 	$(call compile,optimized,cartwheel-server,-DCARTWHEEL_PROFILE=record $(CMAKE_OPTIONS))
 	@find build-optimized -name '*.gcda' -delete
 	@server/install/train build-optimized/cartwheel-server
+	@touch $@
+
+optimized: run-packages $(TRAINED) ## build-optimized/cartwheel-server: faster by a training run, and slower to build
 	$(call compile,optimized,cartwheel-server,-DCARTWHEEL_PROFILE=use)
 	@server/install/train build-optimized/cartwheel-server --check
 
@@ -88,9 +93,12 @@ package: optimized ## build/cartwheel_*.deb for `apt install`
 	$(call compile,optimized,installable,-DCMAKE_INSTALL_PREFIX=/usr)
 	@server/install/package build-optimized build
 
+# A cartwheel-server for Debian 12, which the image then takes in place of compiling its own.
+GIVEN_SERVER ?=
 docker: ## the image of one node; see docker/README.md
 	@docker version > /dev/null 2>&1 || { echo "make $(or $(MAKECMDGOALS),docker): no Docker engine answers" >&2; exit 1; }
-	@docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE) \
+	@$(if $(GIVEN_SERVER),cp "$(GIVEN_SERVER)",rm -f) docker/given-server
+	@docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE) --build-arg IS_GIVEN=$(if $(GIVEN_SERVER),yes) \
 	  --build-arg VERSION="$$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' server/text/version.h)" \
 	  --build-arg REVISION="$$(git rev-parse HEAD 2> /dev/null || echo unknown)" .
 
@@ -101,7 +109,7 @@ docker-down: ## ends it; its data stay for the next time
 	@docker/cluster down
 
 clean: ## removes every build directory
-	@rm -rf build build-*
+	@rm -rf build build-* docker/given-server
 
 ##@ Develop
 # A file with tests or the source that it mirrors, a folder, a suite or one test (tests/only.py).
@@ -148,12 +156,14 @@ docs-check: test-packages
 	  diff <(build/tests/docs/generate_docs configuration) docs/configuration.md || \
 	  { echo "docs/ differ from the tables: run 'make docs'"; exit 1; }
 
-nightly: ## everything that checks the project, for hours, and ends with a table; or ONLY="tsan soak"
-	@.ci/nightly $(ONLY)
+HOURS ?= 0
+nightly: ## every kind of check, in 100 minutes beside the builds, and a table; HOURS=8 looks longer, ONLY="tsan soak" chooses
+	@HOURS=$(HOURS) .ci/nightly $(ONLY)
 
 ##@ Look for faults
-asan: clang-packages ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 19)
+asan-build: clang-packages
 	$(call compile,asan)
+asan: asan-build ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 19)
 	@ctest --test-dir build-asan -j $(JOBS) --output-on-failure --no-tests=error
 
 asan-unit: clang-packages ## the same without the tests that start servers
@@ -162,8 +172,9 @@ asan-unit: clang-packages ## the same without the tests that start servers
 
 # Under ThreadSanitizer, the imports of these suites run into their time limits. An import has no threads.
 TOO_SLOW_FOR_TSAN := transfer.Live|sources.(WholeCluster|WithoutReplication|Inspections)
-tsan: test-packages ## the tests that have threads under ThreadSanitizer: those of the storage and of real servers
+tsan-build: test-packages
 	$(call compile,tsan,storage_tests process_tests)
+tsan: tsan-build ## the tests that have threads under ThreadSanitizer: those of the storage and of real servers
 	@ctest --test-dir build-tsan -j $(JOBS) -L '^(storage|process)$$' -E '$(TOO_SLOW_FOR_TSAN)' \
 	  --output-on-failure --no-tests=error
 
@@ -197,9 +208,17 @@ sim: test-packages ## whole clusters in virtual time, from SEEDS seeds (1000) or
 	@if [ $(SEED) = 0 ]; then build/tests/simulate --first $(FIRST) --seeds $(SEEDS) --jobs $(JOBS) $(SIM_OPTIONS); \
 	  else build/tests/simulate --seed $(SEED) $(SIM_OPTIONS); fi
 
-sim-mutations: test-packages ## faults planted in the sources, each of which the simulator or a test must find
-	$(call compile,mutations,simulate cluster_tests server_tests)
-	@tests/sim/mutations.sh build-mutations/tests/simulate $(SIM_OPTIONS)
+MINUTES ?= 10
+sim-worlds: test-packages ## all worlds of the simulator, which share MINUTES (10) evenly, on seeds from FIRST on
+	$(call compile,release,simulate)
+	@tests/sim/worlds.py build/tests/simulate --minutes $(MINUTES) --first $(FIRST) --jobs $(JOBS)
+
+# The tests under AddressSanitizer can plant faults too. The simulator would be too slow there.
+mutations-build: clang-packages
+	$(call compile,mutations,simulate)
+	$(call compile,asan,cluster_tests server_tests)
+sim-mutations: mutations-build ## faults planted in the sources, each of which the simulator or a test must find
+	@tests/sim/mutations.sh build-mutations/tests/simulate build-asan/tests $(SIM_OPTIONS)
 
 ##@ Test real servers
 compat: server ## real Redis clients, then random requests compared with redis-server
@@ -248,19 +267,15 @@ loss: server ## the set test of Jepsen: networks cut, nodes killed, what is lost
 	@python3 tests/loss/loss.py --canary
 	@python3 tests/loss/loss.py $(LOSS)
 
-# The name of a release, or a commit.
-RELEASE ?= 0.3
-COMMIT_OF_0.1 := 9bccf38
-COMMIT_OF_0.2 := 8d011cc
-COMMIT_OF_0.3 := 363c7676
-# Releases 0.1 and 0.2 upgrade through 0.3.
-EARLIER = $(or $(COMMIT_OF_$(RELEASE)),$(RELEASE)) $(if $(filter 0.1 0.2 $(COMMIT_OF_0.1) $(COMMIT_OF_0.2),$(RELEASE)),$(COMMIT_OF_0.3))
-upgrade-test: server ## three nodes of RELEASE (0.3, 0.2 or 0.1) become nodes of this tree and go back, under load
-	@.ci/install-packages git python3 redis-tools
-	@for commit in $(EARLIER); do \
-	  mkdir -p build/of-$$commit && git archive $$commit | tar -xC build/of-$$commit && $(MAKE) -C build/of-$$commit server || exit; \
-	done
-	@python3 tests/bench/upgrade.py $(EARLIER:%=build/of-%/build/cartwheel-server)
+# The commit of release 0.4.
+PREVIOUS := 28225ae9
+previous-server:
+	@.ci/install-packages git
+	@mkdir -p build/of-$(PREVIOUS) && git archive $(PREVIOUS) | tar -xC build/of-$(PREVIOUS)
+	@$(MAKE) -C build/of-$(PREVIOUS) server
+upgrade-test: server previous-server ## three and five nodes of release 0.4 become nodes of this tree and go back, under load
+	@.ci/install-packages python3 redis-tools
+	@/usr/bin/python3 -B tests/bench/upgrade.py build/of-$(PREVIOUS)/build/cartwheel-server
 
 # The program of SeaweedFS, an S3 server. If it is missing, micromamba installs it from conda-forge.
 WEED ?= $(CURDIR)/build/seaweedfs/bin/weed
@@ -293,75 +308,35 @@ kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with
 	@[ -n "$(KUBE_CONTEXT)" ] || { echo "make kubernetes-test: say which Kubernetes may be used, as KUBE_CONTEXT=name" >&2; exit 1; }
 	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
 
+debian-13-test: ## `make run` and `make test` on a bare Debian 13; needs root
+	@tests/platforms/debian-13
+
+arm64-test: server ## unit tests on an emulated 64-bit Arm, and a directory from there opens here; needs root
+	@tests/platforms/arm64
+
 ##@ Measure
 # BENCH has options for the script, for example BENCH="-n 3". CARTWHEEL_SERVER names another binary to measure.
 WHAT ?= applications
-bench: bench-$(WHAT) ## one benchmark of those below; without WHAT, the first
-bench-%:
-	@echo "make bench: there is no benchmark '$*'; make help lists them" >&2; exit 1
+benchmark = $(or $(bench.$(WHAT)),$(error there is no benchmark '$(WHAT)'; make help lists them))
+bench: ## one benchmark of those below; without WHAT, the first
+	@.ci/install-packages $(BUILD_PACKAGES) $(TEST_PACKAGES) $(BENCH_PACKAGES)
+	@$(if $(filter clients,$(benchmark)),redis-compat/setup)
+	$(call compile,release,cartwheel-server $(filter bench_%,$(benchmark)))
+	@/usr/bin/python3 -B tests/bench/$(firstword $(benchmark)) $(BENCH)
 
-bench-applications: server ## CPU for the work of applications, on one node and three, beside each installed peer
-	@.ci/install-packages $(BENCH_PACKAGES) $(TEST_PACKAGES)
-	@redis-compat/setup
-	$(call compile,release,bench_load)
-	@python3 tests/bench/applications.py $(BENCH)
-
-bench-census: server ## CPU for every command on small and large data, on one node and three, beside a peer; the worst first
-	@.ci/install-packages $(BENCH_PACKAGES)
-	@python3 tests/bench/census.py $(BENCH)
-
-bench-node: server ## one node beside redis-server: rate and p99, TLS, appendfsync always, memory, a restart
-	@.ci/install-packages $(BENCH_PACKAGES)
-	@python3 tests/bench/bench.py $(BENCH)
-
-bench-threads: server ## the main thread's CPU for a GET with I/O threads and without, also with TLS
-	@.ci/install-packages $(BENCH_PACKAGES)
-	@python3 tests/bench/threads.py $(BENCH)
-
-bench-collections: server ## CPU per command on hashes, lists, sets and sorted sets beside redis-server, same run
-	@.ci/install-packages $(BENCH_PACKAGES)
-	@python3 tests/bench/collection_commands.py $(BENCH)
-
-bench-large: server ## collections of millions: CPU, memory and log beside redis-server; waits of other clients
-	@.ci/install-packages $(BENCH_PACKAGES)
-	@python3 tests/bench/large_collections.py $(BENCH)
-
-bench-cluster: build ## three nodes beside Redis with replicas and WAIT, and beside a single Redis, same run
-	@.ci/install-packages $(BENCH_PACKAGES)
-	$(call compile,release,bench_load)
-	@python3 tests/bench/cluster.py $(BENCH)
-
-bench-failover: build ## how long reads, writes and decisions stop when a node dies; local reads after overload
-	@.ci/install-packages $(BENCH_PACKAGES)
-	$(call compile,release,bench_load)
-	@python3 tests/bench/failover.py $(BENCH)
-
-bench-repair: test-packages ## what owners that compare say to each other, in bytes, and what trees cost writes
-	$(call compile,release,bench_repair)
-	@build/tests/bench_repair --canary missed 2>&1 | grep 'hold different things' > /dev/null
-	@build/tests/bench_repair --canary lost 2>&1 | grep 'not what the records say' > /dev/null
-	@build/tests/bench_repair $(REPAIR)
-
-bench-eviction: server ## hit rates of a full cache beside redis-server, one node and three
-	@.ci/install-packages $(BENCH_PACKAGES)
-	@python3 tests/bench/eviction.py $(BENCH)
-
-bench-migration: server ## a million keys from a Redis under load into three nodes and back; speed beside Redis
-	@.ci/install-packages redis-tools python3-redis
-	@/usr/bin/python3 -B tests/bench/migration.py $(BENCH)
-
-bench-backup: server ## a full backup and a restore of a million keys, and the p99 of clients meanwhile
-	@.ci/install-packages redis-tools python3-redis
-	@/usr/bin/python3 -B tests/bench/backup.py $(BENCH)
-
-bench-json: server ## CPU for JSON documents and Bloom filters beside hashes and bitmaps
-	@.ci/install-packages python3-redis
-	@/usr/bin/python3 -B tests/bench/json_and_bloom.py $(BENCH)
-
-bench-regions: server ## two regions over a long link: latency, a cut, a thin link, a lost region; takes root
-	@.ci/install-packages iproute2 python3-redis
-	@/usr/bin/python3 -B tests/bench/regions.py $(BENCH)
-
-bench-dynamo: server ## the measurements of the Dynamo paper, beside its figures
-	@.ci/install-packages python3-redis
-	@/usr/bin/python3 -B tests/bench/dynamo.py
+# Each row has a script of tests/bench/, and what it needs beside the server: programs of that folder, or the clients.
+bench.applications = applications.py bench_load clients ## CPU for the work of applications, on one node and three, beside each installed peer
+bench.census       = census.py                          ## CPU for every command on small and large data, on one node and three, beside a peer; the worst first
+bench.node         = bench.py                           ## one node beside redis-server: rate and p99, TLS, appendfsync always, memory, a restart
+bench.threads      = threads.py                         ## the main thread's CPU for a GET with I/O threads and without, also with TLS
+bench.collections  = collection_commands.py             ## CPU per command on hashes, lists, sets and sorted sets beside redis-server, same run
+bench.large        = large_collections.py               ## collections of millions: CPU, memory and log beside redis-server; waits of other clients
+bench.cluster      = cluster.py bench_load              ## three nodes beside Redis with replicas and WAIT, and beside a single Redis, same run
+bench.failover     = failover.py bench_load             ## how long reads, writes and decisions stop when a node dies; local reads after overload
+bench.repair       = repair.py bench_repair             ## what owners that compare say to each other, in bytes, and what trees cost writes
+bench.eviction     = eviction.py                        ## hit rates of a full cache beside redis-server, one node and three
+bench.migration    = migration.py                       ## a million keys from a Redis under load into three nodes and back; speed beside Redis
+bench.backup       = backup.py                          ## a full backup and a restore of a million keys, and the p99 of clients meanwhile
+bench.json         = json_and_bloom.py                  ## CPU for JSON documents and Bloom filters beside hashes and bitmaps
+bench.regions      = regions.py                         ## two regions over a long link: latency, a cut, a thin link, a lost region; takes root
+bench.dynamo       = dynamo.py                          ## the measurements of the Dynamo paper, beside its figures

@@ -12,14 +12,17 @@ WORKDIR /src
 COPY Makefile ./
 COPY .ci/install-packages .ci/
 RUN make run-packages
-COPY CMakeLists.txt CMakePresets.json ./
+COPY CMakeLists.txt CMakePresets.json docker/given-serve[r] ./
 COPY .ci/compile .ci/units.cmake .ci/
 COPY resp resp
 COPY storage storage
 COPY cluster cluster
 COPY server server
+# With `make docker GIVEN_SERVER=...` CMake only sees that all files are here.
+ARG IS_GIVEN=
 # Symbols, which are not kept, would take a third of the time.
-RUN make optimized CMAKE_OPTIONS="-DCMAKE_CXX_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG'" \
+RUN if [[ -n $IS_GIVEN ]]; then cmake --preset optimized && mkdir -p build && cp given-server build-optimized/cartwheel-server; \
+  else make optimized CMAKE_OPTIONS="-DCMAKE_CXX_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG'"; fi \
   && strip --strip-debug -o build/cartwheel-server build-optimized/cartwheel-server
 # The packages that the program's shared libraries come from: what the second stage needs.
 RUN ldd build/cartwheel-server | awk '/=>/ { print "*/" $1 }' | xargs dpkg-query -S | cut -d: -f1 \

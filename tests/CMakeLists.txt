@@ -126,7 +126,7 @@ endif()
 # Debian's own Python, which has its python3-redis.
 foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipeline.Order
     pipeline.ReadsBetweenWrites dynamo.Page dynamo.RingOfMd5 nothing_lost.Damage nothing_lost.Rename slow.Work slow.Kill
-    recovery.Cache recovery.LostDisks stored.Release02 stored.Release03
+    recovery.Cache recovery.LostDisks stored.Release02 stored.Release03 stored.Release04
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster
     io_threads.Moves operating.Copies operating.AddressSpace operating.AsStandalone operating.HotKeys
@@ -175,6 +175,8 @@ if(NOT CARTWHEEL_SANITIZE)
   add_test(NAME tutorial COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/tutorial.py
     $<TARGET_FILE:cartwheel-server>)
   set_tests_properties(checklist three_machines tutorial PROPERTIES SKIP_RETURN_CODE 77)
+  add_test(NAME coroutines COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/platforms/coroutines.py)
+  add_test(NAME sim_worlds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/worlds_test.py)
   add_test(NAME only COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/only.py --self-test)
   add_test(NAME warnings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/warnings.sh ${CMAKE_CXX_COMPILER})
 endif()

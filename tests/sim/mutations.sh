@@ -1,10 +1,11 @@
 #!/bin/bash
 # Plants each fault of storage/mutation.h, and prints the seed or the test that finds it. Fails if one survives.
-# The test programs lie beside SIMULATE.
-#   [ONLY="MUTATION ..."] tests/sim/mutations.sh SIMULATE [OPTION ...]
+# The directory TESTS has the test programs.
+#   [ONLY="MUTATION ..."] tests/sim/mutations.sh SIMULATE TESTS [OPTION ...]
 set -uo pipefail
 simulate=$1
-shift
+tests=$2
+shift 2
 
 # Prints the program and the suite for a fault that seeds meet too seldom, or never.
 test_of() {
@@ -14,7 +15,6 @@ test_of() {
     prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
       reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
     keeps-borrowed) echo server Borrowing ;;
-    log-fences-no-0.3) echo server BesideRelease03 ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
@@ -76,19 +76,19 @@ look_for() {  # the same
     mixes-epochs | lets-twins-in) return 0 ;;
   esac
   if [[ -n $suite ]]; then
-    found=$("${simulate%/*}/${program}_tests" --plant="$1" --gtest_filter="$suite.*" 2>&1 | grep -m1 '^\[  FAILED')
+    found=$("$tests/${program}_tests" --plant="$1" --gtest_filter="$suite.*" 2>&1 | grep -m1 '^\[  FAILED')
   else
     found=$(look_in_seeds "$@")
   fi
-  printf '%-28s %s\n' "$1" "${found:-SURVIVES}" | cut -c1-160
+  printf '%-28s %4d s  %s\n' "$1" $SECONDS "${found:-SURVIVES}" | cut -c1-160
   [[ -n $found ]]
 }
 
 "$simulate" --mutation none --seeds 50 --jobs "$(nproc)" "$@" || { echo "it breaks without any"; exit 1; }
 for program in server cluster; do
-  "${simulate%/*}/${program}_tests" --gtest_brief=1 --gtest_filter='*IsMutated*:*.TheWorldFinds*' || exit
+  "$tests/${program}_tests" --gtest_brief=1 --gtest_filter='*IsMutated*:*.TheWorldFinds*' || exit
 done
-export simulate
+export simulate tests
 export -f test_of look_in_seeds look_for
 # shellcheck disable=SC2016
 xargs -n 1 <<< "${ONLY:-$("$simulate" --list-mutations)}" | xargs -P "$(nproc)" -I {} bash -c 'look_for "$@"' - {} "$@"
