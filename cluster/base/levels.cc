@@ -1,6 +1,7 @@
 #include "cluster/base/levels.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/base/region_name.h"
 
@@ -36,14 +37,14 @@ Levels Levels::OverMajority(size_t owners) const {
 }
 
 std::expected<void, std::string> Validate(const Levels& levels) {
-  if (levels.n < 1 || levels.n > kMaxCopies) {
-    return std::unexpected("N must be between 1 and " + std::to_string(kMaxCopies) + ", not " +
-                           std::to_string(levels.n));
-  }
-  if (levels.regions < 1 || levels.regions > kMaxRegions) {
-    return std::unexpected("REGIONS must be between 1 and " + std::to_string(kMaxRegions) +
-                           ", not " + std::to_string(levels.regions));
-  }
+  const auto beyond = [](std::string name, size_t most, uint8_t value) {
+    name += " must be between 1 and " + std::to_string(most);
+    name += ", not " + std::to_string(value);
+    return std::unexpected(std::move(name));
+  };
+  if (levels.n < 1 || levels.n > kMaxCopies) return beyond("N", kMaxCopies, levels.n);
+  if (levels.regions < 1 || levels.regions > kMaxRegions)
+    return beyond("REGIONS", kMaxRegions, levels.regions);
   struct Bound {
     Level level;
     uint8_t least;

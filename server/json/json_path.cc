@@ -5,6 +5,8 @@
 #include <charconv>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "server/json/json_tree.h"
 #include "server/text/text.h"
 
@@ -31,11 +33,11 @@ class PathParser {
   }
   JsonError Error() const {
     if (nesting_ > JsonPath::kMostNesting)
-      return {"LIMIT", "the path nests more than " + std::to_string(JsonPath::kMostNesting) +
-                           " filters and parentheses"};
-    return {"SYNTAXERR", "syntax error at byte " +
-                             std::to_string(path_.text.size() - rest_.size() + 1) +
-                             " of the path '" + std::string(ShownInError(path_.text, 100)) + "'"};
+      return {"LIMIT", fmt::format("the path nests more than {} filters and parentheses",
+                                   JsonPath::kMostNesting)};
+    return {"SYNTAXERR",
+            fmt::format("syntax error at byte {} of the path '{}'",
+                        path_.text.size() - rest_.size() + 1, ShownInError(path_.text, 100))};
   }
 
  private:
