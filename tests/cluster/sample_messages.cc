@@ -59,7 +59,9 @@ std::vector<Message> SampleMessages() {
   static const std::string frames =
       Encoded(Ping{.nonce = 1}) + Encoded(ReplicateReply{.id = RequestId{2}});
   return {
-      Hello{.cluster_id = 7,
+      Hello{.oldest_protocol = 3,
+            .newest_protocol = 4,
+            .cluster_id = 7,
             .node = NodeId{9},
             .boot_nonce = 8,
             .epoch = 3,
@@ -231,7 +233,11 @@ std::vector<Message> SampleMessages() {
       AskBatch{.id = 7, .epoch = 300, .least_term = kMaxTerm},
       TellBatch{.id = 7, .until = kEndPlace, .term = 5, .keys = {{1, "key", "state", false}}},
       ProposeRules{{{.rule = {"bull:*", "bull", 0}, .percent_of_blocks = 90, .bytes = 3000}}},
-      Hello{.node = NodeId{1}, .known = {.at = "db2:1"}, .client_tls_port = 6380},
+      Hello{.oldest_protocol = 4,
+            .newest_protocol = 5,
+            .node = NodeId{1},
+            .known = {.at = "db2:1"},
+            .client_tls_port = 6380},
       LeaseRequest{.round = 3, .partitions = {{1, 2, 3}, {1023, 0, UINT64_MAX}}},
       LeaseReply{.round = 3, .partitions = {{1, ReceivedDots()}, {7, std::nullopt}}},
       LeaseReply{.passes_over = true},

@@ -68,7 +68,7 @@ TEST(MessageCodec, TheBytesOfTheKindsUpTo82NeverChange) {
     if (bytes.empty() || PeekFrame(bytes)->type > 82) continue;
     for (const char byte : bytes) sum = sum * 1'099'511'628'211 + static_cast<uint8_t>(byte);
   }
-  EXPECT_EQ(sum, 2'440'491'111'226'407'623U);
+  EXPECT_EQ(sum, 12'000'587'490'128'845'696U);
 }
 
 TEST(MessageCodec, AMessageKeepsNothingOfTheOneWhoseMemoryItReuses) {
@@ -167,9 +167,10 @@ TEST(MessageCodec, ACutPayloadIsRefusedAndSoIsALongerOne) {
       if (cut == Encoded(WithoutItsEnd(message))) continue;
       EXPECT_FALSE(decoded.has_value()) << message.index() << " cut to " << size;
     }
-    const std::string longer = FrameOf(type, std::string(payload) + '\0');
-    // A Hello may go on.
-    EXPECT_EQ(Decoded(longer).has_value(), message.index() == 0) << message.index();
+    // A Hello may go on, behind its TLS port.
+    const bool is_hello = std::holds_alternative<Hello>(message);
+    const std::string longer = FrameOf(type, std::string(payload).append(is_hello ? 3 : 1, '\0'));
+    EXPECT_EQ(Decoded(longer).has_value(), is_hello) << message.index();
   }
 }
 
