@@ -125,7 +125,7 @@ def new_certificates(namespace):
     signed = ["-CA", "ca.crt", "-CAkey", "ca.key", "-addext", "basicConstraints=CA:FALSE",
               "-addext", f"subjectAltName={names}"]
     with tempfile.TemporaryDirectory() as directory:
-        for name, more in (("ca", []), ("tls", signed)):
+        for name, more in (("ca", ["-addext", "keyUsage=critical,keyCertSign,cRLSign"]), ("tls", signed)):
             run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", f"/CN={name}",
                 "-keyout", f"{name}.key", "-out", f"{name}.crt", *more, cwd=directory)
         return {name: Path(directory, name).read_text() for name in ("ca.crt", "tls.crt", "tls.key")}

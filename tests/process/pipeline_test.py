@@ -21,6 +21,8 @@ def random_command(dice):
             ("LRANGE", g, 0, -1), ("ZRANGE", z, 0, -1), ("TYPE", h), ("SORT", g, "BY", "nosort", "GET", "s:*"),
         ])
     command = random_write(dice, keys=3)
+    if command[0] == "ZINCRBY":  # Redis 7.0 and 8.0 write a score of 0.1 with different digits
+        return (*command[:2], 0.125, command[3])
     return random_command(dice) if command[0] in LEFT_OUT else command
 
 

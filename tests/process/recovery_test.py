@@ -90,7 +90,7 @@ class LostDisks(OfThree):
         losses = self.losses(survivor)
         for text in (*ids, "all keys in 0 of the 1024 partitions"):
             self.assertIn(text, losses)
-        self.assertIn("CLUSTERDOWN", answer(lost[0], "GET", KEYS[0]))
+        self.assertIn("not yet a member", answer(lost[0], "GET", KEYS[0]))
         self.assertEqual(survivor("CLUSTER RECOVER", "YES"), b"OK")
         until(lambda: is_whole(self.nodes))
         for node in self.nodes:

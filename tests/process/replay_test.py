@@ -70,6 +70,8 @@ EVAL redis.call('del',KEYS[1]) 1 S
 """
 # Those that have a test of their own, that come as other commands, or whose keys do not exist here.
 ELSEWHERE = {"flushall", "flushdb", "swapdb", "restore", "restore-asking", "migrate", "sflush", "trimslots"}
+# Redis 8.0.2 of Debian 13 passes this on as an HSET, so its own replicas and its own file lose the field's expiry.
+BROKEN_IN = {"8.0.2": "HPEXPIREAT H FAR FIELDS 1 b; HINCRBYFLOAT H b 0.1; HINCRBY H a 1"}
 FOREIGN = ("ar", "v", "function|", "cluster|")
 
 
@@ -86,7 +88,10 @@ class Replay(unittest.TestCase):
 
     def write_examples(self):
         """An example in the words of another version is refused."""
+        broken = BROKEN_IN.get(self.source.info("redis_version"))
         for number, line in enumerate(EXAMPLES.strip().splitlines()):
+            if line == broken:
+                continue
             for request in requests_of(SETUP, number):
                 self.source(*request)
             for request in requests_of(line, number):

@@ -155,7 +155,7 @@ class Live(WithRedis):
         (self.source.directory / "dump.rdb").unlink(missing_ok=True)
         self.source.start()
         self.reach(node, "failed")
-        self.assertIn("repl-backlog-size", node.info("import_error"))
+        self.assertIn("repl-backlog-size", str(node.info("import_error")))  # redis-py 6 splits it at commas
         self.assertEqual(node("DBSIZE"), 2000)
 
     def test_commands_that_the_backlog_has_lost_are_made_up_for(self):
