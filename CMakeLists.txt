@@ -80,9 +80,9 @@ pkg_check_modules(LUAJIT REQUIRED IMPORTED_TARGET luajit)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.86)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(PUGIXML REQUIRED IMPORTED_TARGET pugixml)
-pkg_check_modules(RE2 REQUIRED re2)  # not as a target, whose options name another C++ standard
 find_package(spdlog REQUIRED)
 find_library(LMDB_LIBRARY lmdb REQUIRED)
+find_library(RE2_LIBRARY re2 REQUIRED)  # on Debian 13, pkg-config takes many seconds to list all of Abseil
 find_library(LZF_LIBRARY lzf REQUIRED)
 find_library(ROARING_LIBRARY roaring REQUIRED)
 # The archive, as the shared library would bring another Lua. Its calls of Lua find LuaJIT's.
@@ -127,7 +127,7 @@ cartwheel_sources(server ${SERVER_SOURCES})
 cartwheel_precompile(server <fmt/format.h>)
 target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
   PRIVATE ${LZF_LIBRARY} PkgConfig::XXHASH PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT
-    PkgConfig::CURL PkgConfig::ZSTD PkgConfig::PUGIXML ${RE2_LINK_LIBRARIES})
+    PkgConfig::CURL PkgConfig::ZSTD PkgConfig::PUGIXML ${RE2_LIBRARY})
 
 add_executable(cartwheel-server server/main.cc)
 target_link_libraries(cartwheel-server PRIVATE server)
