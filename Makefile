@@ -309,7 +309,7 @@ kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with
 	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
 
 debian-13-test: ## `make run` and `make test` on a bare Debian 13; needs root
-	@tests/platforms/debian-13
+	@tests/platforms/debian-13 --fresh
 
 arm64-test: server ## unit tests on an emulated 64-bit Arm, and a directory from there opens here; needs root
 	@tests/platforms/arm64
