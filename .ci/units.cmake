@@ -11,14 +11,14 @@ set(UNIT_STARTS
   cluster/members/membership cluster/members/peer
   cluster/repair/p
   cluster/replica/page_m
-  server/backup/d
+  server/blocks/spanning/sp
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
-  server/core/bl server/core/i server/core/room server/core/sp
+  server/features/backup/backup_w
+  server/features/transfer/k server/features/transfer/repl
   server/ops/json server/ops/k server/ops/so server/ops/stream
   server/shell/uv_p
-  server/transfer/n
-  tests/server/core/i tests/server/core/p
+  tests/server/core/j
   tests/server/ops/l
   tests/sim/i tests/sim/n
   tests/storage/l)

@@ -17,7 +17,7 @@ uv-only-in-uv-files%^(resp|storage|cluster|server)/%^server/shell/uv_%^#include 
 lmdb-only-in-lmdb-files%^(resp|storage|cluster|server)/%^storage/lmdb_%^#include <lmdb\.h>
 spdlog-only-in-the-log%^(resp|storage|cluster|server)/%^server/text/log\.cc%^#include <spdlog/
 roaring-only-in-received-dots%^(resp|storage|cluster|server)/%^cluster/record/received_dots\.cc%^#include <roaring/
-openssl-only-in-digests%^(resp|storage|cluster|server)/%^(cluster/record/context_token|cluster/base/mac|server/script/sha1|server/backup/s3_store|server/tls/.*)\.cc%^#include <openssl/
+openssl-only-in-digests%^(resp|storage|cluster|server)/%^(cluster/record/context_token|cluster/base/mac|server/script/sha1|server/features/backup/s3_store|server/tls/.*)\.cc%^#include <openssl/
 lua-only-in-scripts%^(resp|storage|cluster|server)/%^server/script/%^#include <(lua|lj)
 lzf-only-in-lzf%^(resp|storage|cluster|server)/%^server/ops/lzf\.cc%^#include <(liblzf/)?lzf\.h>
 cluster-has-no-clock%^cluster/%-%<chrono>|<ctime>|<time\.h>|std::chrono|clock_gettime\(|gettimeofday|[^_a-z]time\(
@@ -43,7 +43,7 @@ RULES
 rooms() {
   cat <<'ROOMS'
 cluster base record ring team wire replica members repair decision coordinator
-server text json script config tls stats ops table acl client execute peers calls spanning tags moment transfer backup core commands watch shell
+server text json script config tls stats ops table acl client execute peers calls invoke blocks commands watch shell
 ROOMS
 }
 
@@ -136,7 +136,7 @@ self_test() {
   while IFS='%' read -r rule file text; do
     scratch=$(mktemp -d)
     mkdir -p "$scratch/$(dirname "$file")"
-    if [[ $text == TWICE ]]; then echo 'void Room::Make() {' | tee "$scratch/server/core/y.cc"; else echo "$text"; fi >"$scratch/$file"
+    if [[ $text == TWICE ]]; then echo 'void Shelf::Fill() {' | tee "$scratch/server/core/y.cc"; else echo "$text"; fi >"$scratch/$file"
     if grep -q "^$rule:" <<<"$(check_tree "$scratch")"; then seen=$((seen + 1))
     else echo "rule $rule did not fire on: $text"; status=1; fi
     rm -rf "$scratch"

@@ -65,7 +65,7 @@ class ClusterCalls final : public Calls {
   // client's later commands on its keys no longer wait for its reply.
   void NoteBlockHasRun(const Origin& origin);
 
-  // ---- for the layer of spanning blocks (server/spanning/)
+  // ---- for the layer of spanning blocks (server/blocks/spanning/)
 
   Router& router() { return router_; }
   FanOut& fan_out() { return fan_out_; }
@@ -75,7 +75,7 @@ class ClusterCalls final : public Calls {
   // write may get, the command runs again without a block.
   void EndSpanning(uint64_t decision, Reply reply, cluster::Time now);
 
-  // ---- for a change of the tag rules (server/tags/)
+  // ---- for a change of the tag rules (server/features/tags/)
 
   struct Mark {
     CallId coordinated;

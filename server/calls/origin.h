@@ -42,7 +42,7 @@ struct ForDecision {
 struct ForWait {
   uint64_t wait;
 };
-// The origin of a step of a spanning block (spanning/step_calls.h).
+// The origin of a step of a spanning block (blocks/spanning/step_calls.h).
 struct ForStep {
   uint64_t round;
   size_t part;

@@ -7,11 +7,11 @@
 
 #include "server/acl/user_files.h"
 #include "server/client/session.h"
-#include "server/commands/fields.h"
 #include "server/config/config.h"
-#include "server/core/access_control.h"
+#include "server/invoke/access_control.h"
 #include "server/table/command_names.h"
 #include "server/table/handlers.h"
+#include "server/table/reply_fields.h"
 #include "server/text/errors.h"
 #include "server/text/file.h"
 #include "server/text/process.h"

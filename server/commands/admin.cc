@@ -9,12 +9,12 @@
 #include "server/client/clients.h"
 #include "server/commands/modules.h"
 #include "server/config/config.h"
-#include "server/core/audience.h"
-#include "server/core/exporter.h"
-#include "server/core/lifecycle.h"
-#include "server/core/saves.h"
-#include "server/core/sentinel.h"
-#include "server/core/transfers.h"
+#include "server/features/sentinel/sentinel.h"
+#include "server/features/transfer/exporter.h"
+#include "server/features/transfer/saves.h"
+#include "server/features/transfer/transfers.h"
+#include "server/invoke/lifecycle.h"
+#include "server/invoke/remote_subscribers.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -197,7 +197,8 @@ void Wait(CommandContext& context, Calls& calls) {
 }
 
 // Answers nothing when the client monitors already, as Redis.
-void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience) {
+void Monitor(CommandContext& context, Clients& clients, const Member& member,
+             RemoteSubscribers& subscribers) {
   if (context.session.exec.is_running) {
     context.reply.Error("ERR MONITOR isn't allowed for DENY BLOCKING client");
     return;
@@ -207,7 +208,7 @@ void Monitor(CommandContext& context, Clients& clients, const Member& member, Au
   const auto scope =
       member.AddsUp(context.session) ? Monitors::Scope::kThisNode : Monitors::Scope::kAllNodes;
   clients.monitors().Add(context.session, scope);
-  audience.AwaitPeers(context.session, context.now);
+  subscribers.AwaitPeers(context.session, context.now);
   context.reply.Ok();
 }
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "server/client/clients.h"
-#include "server/core/audience.h"
+#include "server/invoke/remote_subscribers.h"
 #include "server/table/handlers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -79,7 +79,7 @@ std::string WhyNotPrefixes(const TrackingModes& before, const Prefixes& prefixes
 
 }  // namespace
 
-void ClientTracking(CommandContext& context, Clients& clients, Audience& audience) {
+void ClientTracking(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
   Session& session = context.session;
   TrackingModes modes{.is_on = EqualsIgnoreCase(context.args[2], "on")};
   Prefixes prefixes;
@@ -94,7 +94,7 @@ void ClientTracking(CommandContext& context, Clients& clients, Audience& audienc
     modes.prefixes = std::move(session.tracking.prefixes);
     session.tracking = std::move(modes);
     clients.tracking().Enable(session, prefixes);
-    audience.AwaitPeers(session, context.now);
+    subscribers.AwaitPeers(session, context.now);
   } else {
     clients.tracking().Disable(session);
   }

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "server/commands/fields.h"
 #include "server/table/command_names.h"
+#include "server/table/reply_fields.h"
 #include "server/table/syntax_docs.h"
 
 namespace cartwheel::server {

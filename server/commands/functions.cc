@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "server/blocks/block_runner.h"
+#include "server/blocks/scripts.h"
+#include "server/blocks/shared_functions.h"
 #include "server/config/config.h"
-#include "server/core/block_runner.h"
-#include "server/core/scripts.h"
-#include "server/core/shared_functions.h"
 #include "server/ops/redis_dump.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"

@@ -2,7 +2,7 @@
 #include "server/calls/cluster_calls.h"
 #include "server/commands/info_keyspace.h"
 #include "server/commands/info_sections.h"
-#include "server/core/sentinel.h"
+#include "server/features/sentinel/sentinel.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
 

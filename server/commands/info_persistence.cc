@@ -4,16 +4,16 @@
 #include <string_view>
 
 #include "cluster/replica/replica.h"
-#include "server/backup/backup_question.h"
 #include "server/client/clients.h"
 #include "server/config/config.h"
-#include "server/core/backups.h"
-#include "server/core/exporter.h"
-#include "server/core/importer.h"
-#include "server/core/lifecycle.h"
-#include "server/core/saves.h"
-#include "server/core/transfers.h"
 #include "server/core/upkeep.h"
+#include "server/features/backup/backup_question.h"
+#include "server/features/backup/backups.h"
+#include "server/features/transfer/exporter.h"
+#include "server/features/transfer/importer.h"
+#include "server/features/transfer/saves.h"
+#include "server/features/transfer/transfers.h"
+#include "server/invoke/lifecycle.h"
 #include "server/table/parts.h"
 #include "storage/engine.h"
 

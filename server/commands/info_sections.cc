@@ -9,6 +9,7 @@
 
 #include "cluster/base/node_name.h"
 #include "cluster/replica/replica.h"
+#include "server/blocks/block_runner.h"
 #include "server/calls/cluster_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
@@ -16,12 +17,11 @@
 #include "server/commands/info_persistence.h"
 #include "server/commands/modules.h"
 #include "server/config/config.h"
-#include "server/core/block_runner.h"
-#include "server/core/oversight.h"
-#include "server/core/room.h"
 #include "server/core/server_options.h"
-#include "server/core/transfers.h"
 #include "server/core/upkeep.h"
+#include "server/features/oversight/oversight.h"
+#include "server/features/transfer/transfers.h"
+#include "server/invoke/space_limits.h"
 #include "server/peers/member.h"
 #include "server/peers/node_driver.h"
 #include "server/peers/region_facts.h"
@@ -487,7 +487,7 @@ void AddEviction(InfoContext& info) {
       info.parts.member.node().repair().eviction().totals();
   InfoText& text = info.text;
   text.Section("Eviction");
-  text.Add("eviction_bytes_needed", std::max<int64_t>(info.parts.room.needed(), 0));
+  text.Add("eviction_bytes_needed", std::max<int64_t>(info.parts.space.needed(), 0));
   text.Add("eviction_requests_sent", totals.requests);
   text.Add("eviction_requests_unanswered", totals.unanswered);
   text.Add("eviction_requests_served", totals.served);

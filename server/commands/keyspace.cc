@@ -2,12 +2,12 @@
 #include <array>
 #include <utility>
 
+#include "server/blocks/block_runner.h"
 #include "server/calls/calls.h"
 #include "server/calls/cluster_calls.h"
 #include "server/client/session.h"
 #include "server/commands/operator_log.h"
-#include "server/core/backups.h"
-#include "server/core/block_runner.h"
+#include "server/features/backup/backups.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
 #include "server/table/handlers.h"

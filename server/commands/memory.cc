@@ -4,9 +4,9 @@
 
 #include "cluster/replica/replica.h"
 #include "server/client/clients.h"
-#include "server/commands/fields.h"
 #include "server/config/config.h"
 #include "server/table/handlers.h"
+#include "server/table/reply_fields.h"
 #include "server/text/info_text.h"
 #include "server/text/process.h"
 #include "server/text/process_usage.h"

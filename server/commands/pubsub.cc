@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/client/clients.h"
-#include "server/core/audience.h"
+#include "server/invoke/remote_subscribers.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
 #include "server/peers/node_driver.h"
@@ -39,9 +39,9 @@ void Confirm(CommandContext& context, ChannelKind kind, std::string_view what,
   reply.Integer(CountAfter(session, kind));
 }
 
-void SubscribeEach(CommandContext& context, Clients& clients, Audience& audience, ChannelKind kind,
-                   std::string_view what) {
-  audience.AwaitPeers(context.session, context.now);
+void SubscribeEach(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers,
+                   ChannelKind kind, std::string_view what) {
+  subscribers.AwaitPeers(context.session, context.now);
   bool is_first = true;
   for (std::string_view name : context.args.subspan(1)) {
     clients.pub_sub().Subscribe(context.session, kind, name);
@@ -49,10 +49,10 @@ void SubscribeEach(CommandContext& context, Clients& clients, Audience& audience
   }
 }
 
-void UnsubscribeEach(CommandContext& context, Clients& clients, Audience& audience,
+void UnsubscribeEach(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers,
                      ChannelKind kind, std::string_view what,
                      const std::set<std::string, std::less<>>& current) {
-  audience.AwaitPeers(context.session, context.now);
+  subscribers.AwaitPeers(context.session, context.now);
   std::vector<std::string> names(context.args.begin() + 1, context.args.end());
   if (names.empty()) names.assign(current.begin(), current.end());
   bool is_first = true;
@@ -64,7 +64,7 @@ void UnsubscribeEach(CommandContext& context, Clients& clients, Audience& audien
 }
 
 void PublishAs(CommandContext& context, Clients& clients, const Member& member,
-               const Audience& audience, ChannelKind kind) {
+               const RemoteSubscribers& subscribers, ChannelKind kind) {
   const std::string_view channel = context.args[1];
   const std::string_view message = context.args[2];
   if (kind == ChannelKind::kChannel && PubSub::IsChannelOfSentinel(channel))
@@ -76,82 +76,83 @@ void PublishAs(CommandContext& context, Clients& clients, const Member& member,
         .shard = kind == ChannelKind::kShard, .channel = channel, .message = message});
   }
   const size_t receivers =
-      clients.Publish(kind, channel, message) + audience.ReceiversElsewhere(kind, channel);
+      clients.Publish(kind, channel, message) + subscribers.ReceiversElsewhere(kind, channel);
   context.reply.Integer(static_cast<int64_t>(receivers));
 }
 
-void ReplyNames(CommandContext& context, const Audience& audience, ChannelKind kind) {
+void ReplyNames(CommandContext& context, const RemoteSubscribers& subscribers, ChannelKind kind) {
   if (context.args.size() > 3) return ReplyTooManyArguments(context);
   std::optional<std::string_view> pattern;
   if (context.args.size() > 2) pattern = context.args[2];
-  const auto names = audience.ActiveNames(context.session, kind, pattern);
+  const auto names = subscribers.ActiveNames(context.session, kind, pattern);
   context.reply.Array(names.size());
   for (std::string_view name : names) context.reply.Bulk(name);
 }
 
-void ReplyCounts(CommandContext& context, const Audience& audience, ChannelKind kind) {
+void ReplyCounts(CommandContext& context, const RemoteSubscribers& subscribers, ChannelKind kind) {
   const Args names = context.args.subspan(2);
   context.reply.Array(2 * names.size());
   for (std::string_view name : names) {
     context.reply.Bulk(name);
     context.reply.Integer(
-        static_cast<int64_t>(audience.SubscriberCount(context.session, kind, name)));
+        static_cast<int64_t>(subscribers.SubscriberCount(context.session, kind, name)));
   }
 }
 
 }  // namespace
 
-void Subscribe(CommandContext& context, Clients& clients, Audience& audience) {
-  SubscribeEach(context, clients, audience, ChannelKind::kChannel, "subscribe");
+void Subscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
+  SubscribeEach(context, clients, subscribers, ChannelKind::kChannel, "subscribe");
 }
-void PSubscribe(CommandContext& context, Clients& clients, Audience& audience) {
-  SubscribeEach(context, clients, audience, ChannelKind::kPattern, "psubscribe");
+void PSubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
+  SubscribeEach(context, clients, subscribers, ChannelKind::kPattern, "psubscribe");
 }
-void SSubscribe(CommandContext& context, Clients& clients, Audience& audience) {
+void SSubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
   if (context.session.exec.is_running) {
     context.reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
     return;
   }
-  SubscribeEach(context, clients, audience, ChannelKind::kShard, "ssubscribe");
+  SubscribeEach(context, clients, subscribers, ChannelKind::kShard, "ssubscribe");
 }
 
-void Unsubscribe(CommandContext& context, Clients& clients, Audience& audience) {
-  UnsubscribeEach(context, clients, audience, ChannelKind::kChannel, "unsubscribe",
+void Unsubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
+  UnsubscribeEach(context, clients, subscribers, ChannelKind::kChannel, "unsubscribe",
                   context.session.subscriptions.channels);
 }
-void PUnsubscribe(CommandContext& context, Clients& clients, Audience& audience) {
-  UnsubscribeEach(context, clients, audience, ChannelKind::kPattern, "punsubscribe",
+void PUnsubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
+  UnsubscribeEach(context, clients, subscribers, ChannelKind::kPattern, "punsubscribe",
                   context.session.subscriptions.patterns);
 }
-void SUnsubscribe(CommandContext& context, Clients& clients, Audience& audience) {
-  UnsubscribeEach(context, clients, audience, ChannelKind::kShard, "sunsubscribe",
+void SUnsubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers) {
+  UnsubscribeEach(context, clients, subscribers, ChannelKind::kShard, "sunsubscribe",
                   context.session.subscriptions.shard_channels);
 }
 
 void Publish(CommandContext& context, Clients& clients, const Member& member,
-             const Audience& audience) {
-  PublishAs(context, clients, member, audience, ChannelKind::kChannel);
+             const RemoteSubscribers& subscribers) {
+  PublishAs(context, clients, member, subscribers, ChannelKind::kChannel);
 }
 
 void SPublish(CommandContext& context, Clients& clients, const Member& member,
-              const Audience& audience) {
-  PublishAs(context, clients, member, audience, ChannelKind::kShard);
+              const RemoteSubscribers& subscribers) {
+  PublishAs(context, clients, member, subscribers, ChannelKind::kShard);
 }
 
-void PubSubChannels(CommandContext& context, const Audience& audience) {
-  ReplyNames(context, audience, ChannelKind::kChannel);
+void PubSubChannels(CommandContext& context, const RemoteSubscribers& subscribers) {
+  ReplyNames(context, subscribers, ChannelKind::kChannel);
 }
-void PubSubShardChannels(CommandContext& context, const Audience& audience) {
-  ReplyNames(context, audience, ChannelKind::kShard);
+void PubSubShardChannels(CommandContext& context, const RemoteSubscribers& subscribers) {
+  ReplyNames(context, subscribers, ChannelKind::kShard);
 }
-void PubSubNumSub(CommandContext& context, const Audience& audience) {
-  ReplyCounts(context, audience, ChannelKind::kChannel);
+void PubSubNumSub(CommandContext& context, const RemoteSubscribers& subscribers) {
+  ReplyCounts(context, subscribers, ChannelKind::kChannel);
 }
-void PubSubShardNumSub(CommandContext& context, const Audience& audience) {
-  ReplyCounts(context, audience, ChannelKind::kShard);
+void PubSubShardNumSub(CommandContext& context, const RemoteSubscribers& subscribers) {
+  ReplyCounts(context, subscribers, ChannelKind::kShard);
 }
-void PubSubNumPat(CommandContext& context, const Audience& audience) {
-  const auto patterns = audience.ActiveNames(context.session, ChannelKind::kPattern, std::nullopt);
+void PubSubNumPat(CommandContext& context, const RemoteSubscribers& subscribers) {
+  const auto patterns =
+      subscribers.ActiveNames(context.session, ChannelKind::kPattern, std::nullopt);
   context.reply.Integer(static_cast<int64_t>(patterns.size()));
 }
 

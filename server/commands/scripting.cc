@@ -1,8 +1,8 @@
 // EVAL, EVALSHA, FCALL and SCRIPT.
 #include <string>
 
-#include "server/core/block_runner.h"
-#include "server/core/scripts.h"
+#include "server/blocks/block_runner.h"
+#include "server/blocks/scripts.h"
 #include "server/table/handlers.h"
 #include "server/text/text.h"
 

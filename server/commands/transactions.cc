@@ -1,5 +1,5 @@
 // MULTI, EXEC, DISCARD, WATCH, UNWATCH.
-#include "server/core/transactions.h"
+#include "server/blocks/transactions.h"
 
 #include "server/calls/calls.h"
 #include "server/client/clients.h"

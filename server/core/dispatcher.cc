@@ -4,21 +4,20 @@
 #include <utility>
 
 #include "resp/lookahead.h"
+#include "server/blocks/block_runner.h"
+#include "server/blocks/scripts.h"
+#include "server/blocks/transactions.h"
 #include "server/calls/calls.h"
 #include "server/client/clients.h"
-#include "server/core/access_control.h"
-#include "server/core/backups.h"
-#include "server/core/block_runner.h"
-#include "server/core/client_words.h"
-#include "server/core/lifecycle.h"
-#include "server/core/pauses.h"
 #include "server/core/redirect.h"
-#include "server/core/room.h"
-#include "server/core/scripts.h"
-#include "server/core/select.h"
-#include "server/core/sentinel.h"
-#include "server/core/transactions.h"
 #include "server/execute/stored_args.h"
+#include "server/features/backup/backups.h"
+#include "server/invoke/access_control.h"
+#include "server/invoke/client_words.h"
+#include "server/invoke/lifecycle.h"
+#include "server/invoke/pauses.h"
+#include "server/invoke/select.h"
+#include "server/invoke/space_limits.h"
 #include "server/peers/cluster_errors.h"
 #include "server/peers/member.h"
 #include "server/text/errors.h"
@@ -326,8 +325,8 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
   if ((parts_.config.min_replicas_to_write != 0 || parts_.config.dyn_read_only) &&
       session.HasFlagOf(command, kWrite) && !member.WhyNoWrites().empty())
     return std::string(member.WhyNoWrites());
-  if (parts_.room.may_have_limit()) {
-    const std::string_view error = parts_.room.WhyNone(session, command, args, now);
+  if (parts_.space.may_have_limit()) {
+    const std::string_view error = parts_.space.WhyNone(session, command, args, now);
     if (!error.empty()) return std::string(error);
   }
   if (session.subscribed() && session.protocol == resp::Protocol::kResp2 &&

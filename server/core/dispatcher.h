@@ -9,7 +9,7 @@
 
 #include "cluster/record/value.h"
 #include "server/client/session.h"
-#include "server/core/invoker.h"
+#include "server/invoke/invoker.h"
 #include "server/table/parts.h"
 #include "server/table/quorum_request.h"
 

@@ -5,14 +5,14 @@
 
 #include "cluster/base/time.h"
 #include "cluster/wire/message_codec.h"
+#include "server/blocks/spanning/spanning_blocks.h"
 #include "server/calls/local_calls.h"
 #include "server/client/client_eviction.h"
-#include "server/core/backups.h"
-#include "server/core/spanning_blocks.h"
 #include "server/execute/stored_items.h"
-#include "server/moment/moments.h"
+#include "server/features/backup/backups.h"
+#include "server/features/moment/moments.h"
+#include "server/features/tags/tag_work.h"
 #include "server/peers/node_driver.h"
-#include "server/tags/tag_work.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -36,13 +36,13 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       access_(options_.config, replica_, member_, clients_, std::move(options_.users), now),
       lifecycle_(member_, cluster_calls_, clients_),
       pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
-      room_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
-      audience_(options_.config, member_, clients_, cluster_calls_),
+      space_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
+      subscribers_(options_.config, member_, clients_, cluster_calls_),
       agreement_(options_.config, member_),
-      option_changes_(options_.config, replica_, member_, access_, tls_, room_, agreement_),
+      option_changes_(options_.config, replica_, member_, access_, tls_, space_, agreement_),
       shared_options_(options_.config, member_, option_changes_),
-      key_news_(options_.config, member_, clients_, audience_, replica_.feed()),
-      traces_(options_.config, member_, audience_, clients_.monitors(), telemetry_),
+      key_news_(options_.config, member_, clients_, subscribers_, replica_.feed()),
+      traces_(options_.config, member_, subscribers_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
       blocks_(PartsOfBlocks(), replica_, executor_),
       functions_(replica_.engine(), member_, blocks_),
@@ -54,7 +54,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
                traces_, cluster_calls_, spanning_.get()),
       transactions_(options_.config, clients_, telemetry_, invoker_, scripts_, cluster_calls_),
       dispatcher_(parts_, invoker_),
-      upkeep_(options_.config, replica_, member_, clients_, *calls_, room_, pauses_, telemetry_,
+      upkeep_(options_.config, replica_, member_, clients_, *calls_, space_, pauses_, telemetry_,
               now),
       moments_(std::make_unique<Moments>(member_, replica_, cluster_calls_, options_.seed)),
       transfers_{
@@ -63,7 +63,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
           .importer = {transfers_.dialer, options_.config, replica_, member_, clients_, lifecycle_},
           .inspector = Inspector(clients_),
           .exporter = {options_.config, moments_->post(), blocks_, clients_, options_.seed},
-          .replicas = {options_.config, replica_, member_, clients_, audience_, key_news_}},
+          .replicas = {options_.config, replica_, member_, clients_, subscribers_, key_news_}},
       backups_(
           std::make_unique<Backups>(BackupParts{options_.config, member_, replica_.engine(),
                                                 *moments_, clients_, blocks_, access_, transfers_},
@@ -73,7 +73,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       sentinel_(options_.config, member_, clients_),
       tags_(NewTagWork()),
       oversight_{.agreement = agreement_,
-                 .room = room_,
+                 .space = space_,
                  .pulse = {options_.config, replica_, telemetry_, member_},
                  .reports = {options_.config, telemetry_, member_, clients_, option_changes_,
                              shared_options_},
@@ -82,11 +82,11 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
                  .members = MemberWatch(member_),
                  .log = ClusterLog(member_),
                  .proposals = tags_ == nullptr ? nullptr : &tags_->proposals()},
-      parts_{options_,  options_.config, replica_,       telemetry_,      clients_,
-             member_,   access_,         tls_,           lifecycle_,      pauses_,
-             room_,     *calls_,         cluster_calls_, blocks_,         functions_,
-             scripts_,  transactions_,   upkeep_,        saves_,          transfers_,
-             audience_, shared_options_, sentinel_,      option_changes_, oversight_,
+      parts_{options_,     options_.config, replica_,       telemetry_,      clients_,
+             member_,      access_,         tls_,           lifecycle_,      pauses_,
+             space_,       *calls_,         cluster_calls_, blocks_,         functions_,
+             scripts_,     transactions_,   upkeep_,        saves_,          transfers_,
+             subscribers_, shared_options_, sentinel_,      option_changes_, oversight_,
              *backups_} {
   executor_.TellEvents(clients_.notifications());
   ConfigurePages(options_.config, replica_);
@@ -110,7 +110,7 @@ std::unique_ptr<TagWork> Server::NewTagWork() {
 }
 
 BlockSession::Parts Server::PartsOfBlocks() {
-  return {options_.config, invoker_, clients_, audience_, telemetry_, access_, room_, member_};
+  return {options_.config, invoker_, clients_, subscribers_, telemetry_, access_, space_, member_};
 }
 
 // ---- clients
@@ -164,7 +164,7 @@ void Server::PeerUp(cluster::NodeId peer, Now now) {
   access_.PeerUp(peer);
   scripts_.long_scripts().PeerUp(peer);
   shared_options_.PeerUp(peer);
-  audience_.PeerUp(peer);
+  subscribers_.PeerUp(peer);
   oversight_.PeerUp(peer);
   sentinel_.PeerUp(peer);
   backups_->office.PeerUp(peer);
@@ -178,12 +178,12 @@ void Server::PeerDown(cluster::NodeId peer, Now now) {
   member_.PeerDown(peer, now);
   cluster_calls_->PeerDown(peer, now);
   spanning_->branches().PeerDown(peer);
-  audience_.PeerDown(peer, now);
+  subscribers_.PeerDown(peer, now);
   oversight_.PeerDown(peer);
   moments_->post().PeerDown(peer);
   scripts_.long_scripts().PeerDown(peer);
   key_news_.OnLink();
-  traces_.FollowAudience();
+  traces_.FollowSubscribers();
   // At once: ioredis gives up for good if it hears of a new primary while it connects again.
   sentinel_.Inspect(now);
 }
@@ -199,11 +199,11 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
   } else if (const auto* const published = std::get_if<cluster::Published>(&message)) {
     clients_.Publish(published->shard ? PubSub::Kind::kShard : PubSub::Kind::kChannel,
                      published->channel, published->message);
-  } else if (const auto* const audience = std::get_if<cluster::TellAudience>(&message)) {
-    audience_.On(peer, *audience);
-    traces_.FollowAudience();
+  } else if (const auto* const subscribers = std::get_if<cluster::TellAudience>(&message)) {
+    subscribers_.On(peer, *subscribers);
+    traces_.FollowSubscribers();
   } else if (const auto* const known = std::get_if<cluster::AudienceKnown>(&message)) {
-    audience_.On(peer, *known, now);
+    subscribers_.On(peer, *known, now);
   } else if (const auto* const monitored = std::get_if<cluster::Monitored>(&message)) {
     traces_.On(*monitored);
   } else if (const auto* const slow_call = std::get_if<cluster::SlowCall>(&message)) {
@@ -264,7 +264,7 @@ void Server::Tick(Now now) {
   pauses_.Tick(now);
   member_.Tick(now);
   calls_->Tick(now);
-  audience_.Tick(now);
+  subscribers_.Tick(now);
   upkeep_.WorkOnPages(blocks_.paused(), now);
   AdvanceCalls(now);
   if (blocks_.paused()) {
@@ -289,7 +289,7 @@ void Server::Tick(Now now) {
 int64_t Server::NextDeadline() const {
   if (blocks_.paused()) return 0;
   return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
-                   member_.NextDeadline(), calls_->NextDeadline(), audience_.NextDeadline(),
+                   member_.NextDeadline(), calls_->NextDeadline(), subscribers_.NextDeadline(),
                    pauses_.NextDeadline(), moments_->NextDeadline(), backups_->due_us,
                    spanning_ == nullptr ? INT64_MAX : spanning_->NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
@@ -311,14 +311,14 @@ void Server::EndTurn(Now now) {
   AdvanceCalls(now);
   saves_.EndTurn(committed ? nullptr : &committed.error(), now);
   lifecycle_.Drain(blocks_.paused(), now);
-  room_.EndTurn(now);
+  space_.EndTurn(now);
   upkeep_.WatchWritesWait(now);
   if (const bool has_replies = clients_.EndTurn(now); moments_->post().TakeNews() || has_replies) {
     transfers_.Wake();
     backups_->Wake();
   }
-  if (member_.has_peers()) audience_.SetFull(room_.IsOutOfMemory());
-  audience_.EndTurn();
+  if (member_.has_peers()) subscribers_.SetFull(space_.IsOutOfMemory());
+  subscribers_.EndTurn();
   traces_.EndTurn();
   scripts_.long_scripts().EndTurn();
 }

@@ -18,30 +18,30 @@
 #include "cluster/members/gossip.h"
 #include "cluster/replica/replica.h"
 #include "cluster/wire/message.h"
+#include "server/blocks/block_runner.h"
+#include "server/blocks/scripts.h"
+#include "server/blocks/shared_functions.h"
+#include "server/blocks/transactions.h"
 #include "server/calls/cluster_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
-#include "server/core/access_control.h"
-#include "server/core/audience.h"
-#include "server/core/block_runner.h"
 #include "server/core/dispatcher.h"
-#include "server/core/invoker.h"
-#include "server/core/key_news.h"
-#include "server/core/lifecycle.h"
-#include "server/core/option_changes.h"
-#include "server/core/oversight.h"
-#include "server/core/pauses.h"
-#include "server/core/room.h"
-#include "server/core/saves.h"
-#include "server/core/scripts.h"
-#include "server/core/sentinel.h"
 #include "server/core/server_options.h"
-#include "server/core/shared_functions.h"
-#include "server/core/shared_options.h"
-#include "server/core/traces.h"
-#include "server/core/transactions.h"
-#include "server/core/transfers.h"
 #include "server/core/upkeep.h"
+#include "server/features/key_news/key_news.h"
+#include "server/features/options/option_changes.h"
+#include "server/features/options/shared_options.h"
+#include "server/features/oversight/oversight.h"
+#include "server/features/sentinel/sentinel.h"
+#include "server/features/transfer/saves.h"
+#include "server/features/transfer/transfers.h"
+#include "server/invoke/access_control.h"
+#include "server/invoke/invoker.h"
+#include "server/invoke/lifecycle.h"
+#include "server/invoke/pauses.h"
+#include "server/invoke/remote_subscribers.h"
+#include "server/invoke/space_limits.h"
+#include "server/invoke/traces.h"
 #include "server/peers/member.h"
 #include "server/table/parts.h"
 #include "server/text/now.h"
@@ -127,8 +127,8 @@ class Server {
   AccessControl access_;
   Lifecycle lifecycle_;
   Pauses pauses_;
-  Room room_;
-  Audience audience_;
+  SpaceLimits space_;
+  RemoteSubscribers subscribers_;
   OptionAgreement agreement_;
   OptionChanges option_changes_;
   SharedOptions shared_options_;

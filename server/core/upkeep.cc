@@ -43,7 +43,7 @@ void Upkeep::TickEngine(Now now) {
   }
   member_.WatchSilence(now);
   if (freed_memory_.Observe(engine.usage().bytes_in_memory, now.monotonic_us)) ReturnFreedMemory();
-  if (room_.Tend(now)) next_engine_tick_us_ = now.monotonic_us + kTickUsWhileKeysGo;
+  if (space_.Tend(now)) next_engine_tick_us_ = now.monotonic_us + kTickUsWhileKeysGo;
 }
 
 void Upkeep::WatchWritesWait(Now now) {

@@ -10,8 +10,8 @@
 #include "cluster/replica/replica.h"
 #include "server/calls/calls.h"
 #include "server/client/clients.h"
-#include "server/core/pauses.h"
-#include "server/core/room.h"
+#include "server/invoke/pauses.h"
+#include "server/invoke/space_limits.h"
 #include "server/peers/member.h"
 #include "server/stats/freed_memory.h"
 #include "server/stats/persistence_watch.h"
@@ -22,13 +22,13 @@ class Upkeep {
  public:
   // All references must outlive this object.
   Upkeep(const Config& config, cluster::Replica& replica, Member& member, Clients& clients,
-         Calls& calls, Room& room, const Pauses& pauses, Telemetry& telemetry, Now now)
+         Calls& calls, SpaceLimits& space, const Pauses& pauses, Telemetry& telemetry, Now now)
       : config_(config),
         replica_(replica),
         member_(member),
         clients_(clients),
         calls_(calls),
-        room_(room),
+        space_(space),
         pauses_(pauses),
         telemetry_(telemetry),
         last_commit_at_(now) {}
@@ -66,7 +66,7 @@ class Upkeep {
   Member& member_;
   Clients& clients_;
   Calls& calls_;
-  Room& room_;
+  SpaceLimits& space_;
   const Pauses& pauses_;
   Telemetry& telemetry_;
   PersistenceWatch persistence_watch_;

@@ -8,10 +8,10 @@
 
 #include <fmt/format.h>
 
-#include "server/backup/catalog.h"
-#include "server/backup/extraction.h"
 #include "server/config/backup_location.h"
 #include "server/execute/executor.h"
+#include "server/features/backup/catalog.h"
+#include "server/features/backup/extraction.h"
 #include "server/text/iso_time.h"
 #include "server/text/progress.h"
 

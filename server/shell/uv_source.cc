@@ -4,8 +4,8 @@
 #include <cstring>
 #include <utility>
 
+#include "server/features/transfer/source_link.h"
 #include "server/shell/uv_loop.h"
-#include "server/transfer/source_link.h"
 
 namespace cartwheel::server {
 

@@ -85,7 +85,7 @@ void ClientNoEvict(CommandContext& context);
 void ClientNoTouch(CommandContext& context);
 
 // commands/client_tracking.cc
-void ClientTracking(CommandContext& context, Clients& clients, Audience& audience);
+void ClientTracking(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
 void ClientCaching(CommandContext& context);
 void ClientGetRedir(CommandContext& context);
 void ClientTrackingInfo(CommandContext& context);
@@ -104,10 +104,10 @@ void CommandList(CommandContext& context);
 void CommandGetKeys(CommandContext& context);
 void CommandGetKeysAndFlags(CommandContext& context);
 
-// commands/config.cc
+// features/options/config_commands.cc
 void ConfigGet(CommandContext& context, const Config& config);
 void ConfigSet(CommandContext& context, OptionChanges& changes, SharedOptions& shared,
-               Audience& audience);
+               RemoteSubscribers& subscribers);
 void ConfigRewrite(CommandContext& context, OptionChanges& changes);
 void ConfigResetStat(CommandContext& context, Telemetry& telemetry);
 
@@ -126,7 +126,8 @@ void ModuleList(CommandContext& context);
 void Role(CommandContext& context, Transfers& transfers, Sentinel& sentinel);
 void Wait(CommandContext& context, Calls& calls);
 void WaitAof(CommandContext& context, const Config& config, Calls& calls);
-void Monitor(CommandContext& context, Clients& clients, const Member& member, Audience& audience);
+void Monitor(CommandContext& context, Clients& clients, const Member& member,
+             RemoteSubscribers& subscribers);
 void Debug(CommandContext& context, const Parts& parts);
 void PfSelfTest(CommandContext& context);
 
@@ -184,21 +185,21 @@ void DynConflictsReset(CommandContext& context, Telemetry& telemetry);
 void DynQuorum(CommandContext& context, const Member& member);
 
 // commands/pubsub.cc
-void Subscribe(CommandContext& context, Clients& clients, Audience& audience);
-void Unsubscribe(CommandContext& context, Clients& clients, Audience& audience);
-void PSubscribe(CommandContext& context, Clients& clients, Audience& audience);
-void PUnsubscribe(CommandContext& context, Clients& clients, Audience& audience);
-void SSubscribe(CommandContext& context, Clients& clients, Audience& audience);
-void SUnsubscribe(CommandContext& context, Clients& clients, Audience& audience);
+void Subscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
+void Unsubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
+void PSubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
+void PUnsubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
+void SSubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
+void SUnsubscribe(CommandContext& context, Clients& clients, RemoteSubscribers& subscribers);
 void Publish(CommandContext& context, Clients& clients, const Member& member,
-             const Audience& audience);
+             const RemoteSubscribers& subscribers);
 void SPublish(CommandContext& context, Clients& clients, const Member& member,
-              const Audience& audience);
-void PubSubChannels(CommandContext& context, const Audience& audience);
-void PubSubNumSub(CommandContext& context, const Audience& audience);
-void PubSubNumPat(CommandContext& context, const Audience& audience);
-void PubSubShardChannels(CommandContext& context, const Audience& audience);
-void PubSubShardNumSub(CommandContext& context, const Audience& audience);
+              const RemoteSubscribers& subscribers);
+void PubSubChannels(CommandContext& context, const RemoteSubscribers& subscribers);
+void PubSubNumSub(CommandContext& context, const RemoteSubscribers& subscribers);
+void PubSubNumPat(CommandContext& context, const RemoteSubscribers& subscribers);
+void PubSubShardChannels(CommandContext& context, const RemoteSubscribers& subscribers);
+void PubSubShardNumSub(CommandContext& context, const RemoteSubscribers& subscribers);
 
 // acl.cc
 void AclCat(CommandContext& context);
@@ -214,7 +215,7 @@ void AclSetUser(CommandContext& context, const Config& config, AccessControl& ac
 void AclUsers(CommandContext& context, AccessControl& access);
 void AclWhoAmI(CommandContext& context);
 
-// commands/transfer.cc
+// features/transfer/transfer_commands.cc
 void DynImportCutover(CommandContext& context, Transfers& transfers);
 void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers);
 void DynImportFrom(CommandContext& context, const Member& member, Transfers& transfers);
@@ -239,7 +240,7 @@ void SentinelMasters(CommandContext& context, const Member& member, Sentinel& se
 void SentinelReplicas(CommandContext& context);
 void SentinelSentinels(CommandContext& context, const Member& member, Sentinel& sentinel);
 
-// commands/all_nodes.cc
+// features/oversight/all_nodes.cc
 void DynConfigDiff(CommandContext& context, const Parts& parts);
 void DynConfigGet(CommandContext& context, const Parts& parts);
 void DynConfigRewrite(CommandContext& context, const Parts& parts);

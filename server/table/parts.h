@@ -21,7 +21,7 @@ struct Oversight;
 struct ServerOptions;
 struct Transfers;
 class AccessControl;
-class Audience;
+class RemoteSubscribers;
 class BlockRunner;
 class Calls;
 class Clients;
@@ -30,7 +30,7 @@ class Lifecycle;
 class Member;
 class OptionChanges;
 class Pauses;
-class Room;
+class SpaceLimits;
 class Saves;
 class Scripts;
 class Sentinel;
@@ -52,7 +52,7 @@ struct Parts {
   TlsContext& tls;
   Lifecycle& lifecycle;
   Pauses& pauses;
-  Room& room;
+  SpaceLimits& space;
   Calls& calls;
   ClusterCalls* cluster_calls;  // `calls` on a node with peers, and nullptr otherwise
   BlockRunner& blocks;
@@ -62,7 +62,7 @@ struct Parts {
   Upkeep& upkeep;
   Saves& saves;
   Transfers& transfers;
-  Audience& audience;
+  RemoteSubscribers& subscribers;
   SharedOptions& shared_options;
   Sentinel& sentinel;
   OptionChanges& option_changes;
@@ -80,8 +80,8 @@ struct Parts {
     } else {
       return *std::get<Part*>(std::tuple(
           &config, &replica, &telemetry, &clients, &member, &access, &tls, &lifecycle, &pauses,
-          &room, &calls, &blocks, &functions, &scripts, &transactions, &upkeep, &saves, &transfers,
-          &audience, &shared_options, &sentinel, &option_changes, &oversight, &backups));
+          &space, &calls, &blocks, &functions, &scripts, &transactions, &upkeep, &saves, &transfers,
+          &subscribers, &shared_options, &sentinel, &option_changes, &oversight, &backups));
     }
   }
 };

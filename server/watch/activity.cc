@@ -9,7 +9,7 @@
 
 #include "cluster/base/node_name.h"
 #include "server/acl/user.h"
-#include "server/core/oversight.h"
+#include "server/features/oversight/oversight.h"
 #include "server/table/parts.h"
 #include "server/text/json.h"
 

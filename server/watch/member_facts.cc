@@ -3,7 +3,7 @@
 #include <map>
 
 #include "cluster/base/node_name.h"
-#include "server/core/oversight.h"
+#include "server/features/oversight/oversight.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"

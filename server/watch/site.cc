@@ -1,8 +1,8 @@
 #include "server/watch/site.h"
 
 #include "server/config/config.h"
-#include "server/core/access_control.h"
-#include "server/core/oversight.h"
+#include "server/features/oversight/oversight.h"
+#include "server/invoke/access_control.h"
 #include "server/table/parts.h"
 #include "server/text/text.h"
 #include "server/watch/activity.h"

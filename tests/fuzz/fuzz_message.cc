@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "cluster/wire/message_codec.h"
-#include "server/moment/moment_messages.h"
+#include "server/features/moment/moment_messages.h"
 #include "server/stats/report_talk.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"

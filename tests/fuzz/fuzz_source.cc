@@ -5,10 +5,10 @@
 #include <string_view>
 #include <tuple>
 
+#include "server/features/transfer/assessment.h"
+#include "server/features/transfer/notice_link.h"
+#include "server/features/transfer/replica_link.h"
 #include "server/text/log.h"
-#include "server/transfer/assessment.h"
-#include "server/transfer/notice_link.h"
-#include "server/transfer/replica_link.h"
 #include "server/watch/http.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"

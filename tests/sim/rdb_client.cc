@@ -1,7 +1,7 @@
 #include "tests/sim/rdb_client.h"
 
+#include "server/features/transfer/rdb_parser.h"
 #include "server/ops/redis_dump.h"
-#include "server/transfer/rdb_parser.h"
 
 namespace cartwheel::sim {
 

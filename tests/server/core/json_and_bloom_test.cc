@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/transfer/same_value.h"
+#include "server/features/transfer/same_value.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/one_line.h"
 

@@ -1,0 +1,160 @@
+#include "server/blocks/spanning/branch.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "cluster/record/string_bytes.h"
+#include "cluster/wire/change_codec.h"
+#include "server/execute/block.h"
+#include "server/execute/stored_items.h"
+#include "server/peers/cluster_errors.h"
+
+namespace cartwheel::server {
+namespace {
+
+cluster::Context ContextOf(const cluster::ReceivedDots& received) {
+  cluster::Context context;
+  for (const cluster::ActorId actor : received.actors()) {
+    const uint64_t base = received.BaseOf(actor);
+    const uint64_t highest = received.HighestOf(actor);
+    uint64_t first = 1;
+    for (uint64_t number = base + 1; number <= highest + 1; ++number) {
+      if (number <= highest && received.Has({actor, number})) continue;
+      if (first < number) context.AppendInterval({actor, first, number - 1});
+      first = number + 1;
+    }
+  }
+  return context;
+}
+
+}  // namespace
+
+Branch::~Branch() {
+  for (const StoredKey& key : keys_) holds_.Release(RefOf(key), holder_.branch);
+}
+
+void Branch::Hold(std::span<const cluster::KeyRef> keys) {
+  for (const cluster::KeyRef& ref : keys) {
+    if (holds_.Take(ref, holder_)) keys_.emplace_back(ref.database, ref.key);
+  }
+}
+
+cluster::Replica::Shown Branch::Load(const cluster::KeyRef& ref) {
+  KeyView::Found found;
+  return view_.Load(ref, began_.unix_ms, loaded_, cluster::Items::kMayStayPacked, found);
+}
+
+// ---- actions
+
+Reply Branch::Run(const Action& action) {
+  const cluster::KeyRef ref{action.database, action.words[0]};
+  switch (action.kind) {
+    using enum Action::Kind;
+    case kCommand: return RunCommand(action);
+    case kState: return {StateOfKey(replica_, ref, began_.unix_ms).value_or("")};
+    case kExport: return Export(ref);
+    case kImport: return Import(ref, action.words[1]);
+    case kPresence: break;
+  }
+  const auto count = [](const cluster::Replica::Shown& shown) { return !shown || *shown ? 1 : 0; };
+  const int before = count(replica_.Read(ref, began_.unix_ms));
+  return IntegerReply(count(Load(ref)) - before);
+}
+
+Reply Branch::RunCommand(const Action& action) {
+  const Command* const command = FindForwarded(action.words);
+  if (command == nullptr || command->parse == nullptr || command->HasTrait(kNeedsReplica))
+    return ErrorReply(kNotForwardable);
+  OperationRequest request;
+  const auto parsed = executor_.Parse(*command, action.words, action.database, request);
+  if (!parsed) return ErrorReply(parsed.error());
+  Reply reply;
+  resp::ReplyWriter writer(reply.bytes, action.protocol);
+  reply.summary = executor_.Run(request, {.view = &view_}, {.now = began_}, writer).summary;
+  return reply;
+}
+
+// Plans a COPY of the key onto itself.
+Reply Branch::Export(const cluster::KeyRef& ref) {
+  OperationRequest request{.keys = {ref, ref}, .operation = CopyOp{.replace = true}};
+  Reply reply;
+  resp::ReplyWriter writer(reply.bytes, resp::Protocol::kResp2);
+  const size_t notices = view_.notices().size();
+  const Outcome outcome =
+      executor_.Run(request, {.view = &view_}, {.now = began_, .only_plans = true}, writer);
+  view_.notices().resize(notices);
+  reply.summary = outcome.summary;
+  if (!outcome.summary.is_error()) reply.bytes = cluster::EncodeChanges(outcome.changes);
+  return reply;
+}
+
+Reply Branch::Import(const cluster::KeyRef& ref, std::string_view bytes) {
+  auto changes = cluster::DecodeChanges(bytes);
+  if (!changes) {
+    view_.Spoil(std::string(kNotForwardable));
+    return ErrorReply(kNotForwardable);
+  }
+  for (cluster::Change& change : *changes) view_.Change(ref, std::move(change), began_.unix_ms);
+  return OkReply();
+}
+
+// ---- intents
+
+std::vector<std::string> Branch::Intents(std::string_view outcome) {
+  std::map<cluster::KeyRef, std::span<const cluster::Change>, KeyBefore> changed;
+  for (const KeyView::Changed& each : view_.changes()) changed[each.ref] = each.changes;
+  std::vector<std::string> intents;
+  for (const StoredKey& key : keys_) {
+    const cluster::KeyRef ref = RefOf(key);
+    const std::span<const cluster::Change> changes = changed[ref];
+    const cluster::Change whole = WholeString(ref, changes);
+    const auto made = whole.kind() == cluster::Change::Kind::kNone ? changes : std::span(&whole, 1);
+    const bool replaces = std::ranges::any_of(made, [](const cluster::Change& change) {
+      return change.replaces_all() || change.kind() == cluster::Change::Kind::kSplice;
+    });
+    intents.push_back(EncodeIntent({.outcome = outcome,
+                                    .at_ms = began_.unix_ms,
+                                    .seen = replaces ? SeenOf(ref) : cluster::Seen(),
+                                    .changes = cluster::EncodeChanges(made)}));
+  }
+  return intents;
+}
+
+// A change of a part of a string needs the other parts. When the intent is applied, they may have
+// expired, or a new coordinator may lack them. Returns a change to the whole new string instead, or
+// no change if that is needless or too costly.
+cluster::Change Branch::WholeString(const cluster::KeyRef& ref,
+                                    std::span<const cluster::Change> changes) {
+  constexpr size_t kLongString = 64 << 10;
+  constexpr int64_t kExpiresSoonMs = 3'600'000;
+  using Kind = cluster::Change::Kind;
+  if (changes.empty() || changes[0].replaces_all() || changes[0].kind() == Kind::kElements)
+    return {};
+  const auto stored = replica_.Load(ref, began_.unix_ms, loaded_, cluster::Items::kMayStayPacked)
+                          .value_or(std::nullopt);
+  if (!stored || cluster::IsCollection(stored->type)) return {};
+  // The layers of a Bloom filter move if it has a sibling by then.
+  const bool needs_whole =
+      stored->bytes.size() > kLongString && changes[0].type() != cluster::Type::kBloom
+          ? cluster::IsExpired(stored->expire_at, began_.unix_ms + kExpiresSoonMs)
+          : stored->expire_at != cluster::kNoExpiry || changes[0].kind() == Kind::kSplice;
+  const auto value = needs_whole ? Load(ref).value_or(std::nullopt) : std::nullopt;
+  return value ? cluster::AsPut(*value) : cluster::Change();
+}
+
+// The root of a large collection does not name its items. All that this replica has received stand
+// for them, so that an item which a plain write adds beside an overdue intent stays.
+cluster::Seen Branch::SeenOf(const cluster::KeyRef& ref) {
+  const auto container = replica_.LoadContainer(ref, loaded_);
+  if (!container) return {};
+  cluster::Seen seen = cluster::SeenOf(**container);
+  const cluster::LargeCollection* const large = replica_.LargeOf(loaded_);
+  if (large == nullptr) return seen;
+  seen.in_pages.reset();
+  seen.context.Join(large->strays);
+  seen.context.Join(ContextOf(replica_.vnodes().ReceivedWithTurn(large->partition())));
+  return seen;
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,256 @@
+#include "server/blocks/spanning/branches.h"
+
+#include <algorithm>
+#include <forward_list>
+#include <utility>
+#include <vector>
+
+#include "cluster/wire/change_codec.h"
+#include "server/peers/cluster_errors.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+using cluster::Change;
+
+// A branch's replies of one step, and all its intents, each travel in one message.
+constexpr size_t kMostBranchBytes = 500UL << 20;
+constexpr std::string_view kBranchTooLarge =
+    "ERR a block on keys of several nodes can read or write 500 MiB at each; nothing was done";
+constexpr std::string_view kDamagedBlockRecord =
+    "CLUSTERDOWN the record of a block on several nodes is damaged here; nothing was changed";
+
+// Only a small collection takes its items and an expiry in one change, and it may have grown.
+void SplitOffExpiry(std::vector<Change>& changes) {
+  const auto items = std::ranges::find(changes, Change::Kind::kElements, &Change::kind);
+  if (items == changes.end() || items->replaces_all()) return;
+  const cluster::ExpireAt expire_at =
+      std::exchange(items->elements().expire_at, cluster::kNoExpiry);
+  if (expire_at != cluster::kNoExpiry) changes.push_back(Change::Expire(expire_at));
+}
+
+}  // namespace
+
+// The changes of one step, with the bytes that they point to.
+class Branches::Writes {
+ public:
+  explicit Writes(std::vector<KeyView::Changed> first = {}) : all_(std::move(first)) {}
+
+  std::string_view Keep(std::string bytes) { return bytes_.emplace_front(std::move(bytes)); }
+  void Add(const cluster::KeyRef& ref, std::vector<Change> changes, const cluster::Seen* seen) {
+    if (changes.empty()) return;
+    all_.push_back({ref, changes_.emplace_front(std::move(changes)),
+                    seen == nullptr ? nullptr : &seen_.emplace_front(*seen)});
+  }
+  void Add(const cluster::KeyRef& ref, Change change) {
+    all_.push_back({ref, std::span(&changes_.emplace_front().emplace_back(std::move(change)), 1)});
+  }
+  std::span<const KeyView::Changed> all() const { return all_; }
+
+ private:
+  std::vector<KeyView::Changed> all_;
+  std::forward_list<std::string> bytes_;
+  std::forward_list<std::vector<Change>> changes_;
+  std::forward_list<cluster::Seen> seen_;
+};
+
+void Branches::Run(const Step& step, cluster::Time now) {
+  DropBroken();
+  const StepHead& head = *step.step;
+  const BranchId id = head.branch;
+  if (head.kind == StepKind::kBegin && !open_.contains(id)) {
+    auto branch = std::make_unique<Branch>(replica_, executor_, coordinator_.holds(),
+                                           Holds::Holder{id, head.age}, now);
+    branch->view().SetLane(step.lane);
+    open_.emplace(id, Open{std::move(branch), step.gateway, step.term});
+  }
+  Open* const open = Find(step);
+  const bool ends = head.kind == StepKind::kPrepare || head.kind == StepKind::kCommit;
+  if (!head.settles() && (open == nullptr || open->is_prepared || (ends && !MayEnd(step, *open))))
+    return coordinator_.AnswerBlock(step.id, ErrorReply(kHoldsLost));
+  switch (head.kind) {
+    using enum StepKind;
+    case kBegin:
+    case kRun: return Answer(step, RunActions(step, *open->branch), now);
+    case kRenew: return coordinator_.AnswerBlock(step.id, OkReply());
+    case kPrepare: return Prepare(step, *open, now);
+    case kAsk: return Ask(step, now);
+    case kCommit: Commit(step, *open->branch, now); break;
+    case kApply: Apply(step, open, now); break;
+    case kErase: Erase(step, now); break;
+  }
+  Drop(id);
+}
+
+// ---- the life of a branch
+
+// Returns nullptr if the branch has ended, or is of another term.
+Branches::Open* Branches::Find(const Step& step) {
+  const auto found = open_.find(step.step->branch);
+  if (found == open_.end() ||
+      (found->second.term != step.term && !IsPlanted(Mutation::kCommitsUnderOldTerm)))
+    return nullptr;
+  found->second.idle_beats = 0;
+  return &found->second;
+}
+
+// The step has its term only for the key that it names. Other keys may have moved to another team.
+bool Branches::MayEnd(const Step& step, Open& open) {
+  const cluster::Partition first = cluster::PartitionOfKey(step.keys[0].key);
+  return std::ranges::all_of(open.branch->keys(), [&](const StoredKey& key) {
+    const cluster::Partition partition = cluster::PartitionOfKey(key.second);
+    return node_.ring().teams().AreOfOne(partition, first) &&
+           (step.term == cluster::kNoTerm || node_.teams().Holds(partition, step.term)) &&
+           open.branch->view().Resume(RefOf(key));
+  });
+}
+
+// The number 0 stands for all branches of the block.
+void Branches::Drop(BranchId id) {
+  open_.erase(open_.lower_bound(id),
+              open_.upper_bound({id.block, id.number == 0 ? UINT32_MAX : id.number}));
+}
+
+// Repair, expiry, eviction and the writes of other coordinators do not wait for a hold.
+bool Branches::DropBroken() {
+  const size_t before = open_.size();
+  if (before == 0) position_ = replica_.feed().end();
+  Holds& holds = coordinator_.holds();
+  replica_.feed().ReadFrom(position_, [&](const cluster::KeyEvent& event) {
+    event.names_key() ? holds.Break(event.ref()) : open_.clear();
+  });
+  for (const BranchId id : holds.TakeBroken()) open_.erase(id);
+  return open_.size() < before;
+}
+
+void Branches::PeerDown(cluster::NodeId peer) {
+  std::erase_if(open_, [peer](const auto& each) { return each.second.gateway == peer; });
+}
+
+// A gateway in a long turn renews nothing, but says that it is at work.
+void Branches::Beat(cluster::Time now) {
+  const int64_t since_us = std::exchange(last_beat_us_, now.monotonic_us);
+  for (auto& [id, open] : open_) {
+    const bool is_at_work =
+        open.gateway != node_.self() && node_.peers().health().WorkedAt(open.gateway) >= since_us;
+    open.idle_beats = is_at_work ? 0 : open.idle_beats + 1;
+  }
+  std::erase_if(open_, [this](const auto& each) {
+    const Open& open = each.second;
+    const std::vector<StoredKey>& keys = open.branch->keys();
+    const bool has_term = keys.empty() || open.term == cluster::kNoTerm ||
+                          IsPlanted(Mutation::kCommitsUnderOldTerm) ||
+                          node_.teams().Holds(cluster::PartitionOfKey(keys[0].second), open.term);
+    return !has_term || open.idle_beats > kMostIdleBeats;
+  });
+}
+
+// ---- the steps
+
+// The integer of the reply says whether the branch has changes.
+Reply Branches::RunActions(const Step& step, Branch& branch) {
+  const auto actions = DecodeActions(step.args.back());
+  if (!actions) return ErrorReply(kNotForwardable);
+  KeyView& view = branch.view();
+  if (!std::ranges::all_of(step.keys,
+                           [&view](const cluster::KeyRef& ref) { return view.Resume(ref); }))
+    return ErrorReply(kHoldsLost);
+  branch.Hold(step.keys);
+  Reply replies;
+  for (const Action& action : *actions) {
+    AppendActionReply(branch.Run(action), replies.bytes);
+    if (!view.spoiled_by().empty()) return ErrorReply(view.spoiled_by());
+    if (replies.bytes.size() > kMostBranchBytes) return ErrorReply(kBranchTooLarge);
+  }
+  replies.summary.integer = view.has_changes() ? 1 : 0;
+  return replies;
+}
+
+// Keys are listed at any owners. So a step with a pattern key is answered as a decision is: when
+// the other owners have all that this node has written before.
+void Branches::Answer(const Step& step, Reply reply, cluster::Time now) {
+  if (!cluster::PatternIn(step.keys[0].key))
+    return coordinator_.AnswerBlock(step.id, std::move(reply));
+  coordinator_.EndBlock(step.id, std::move(reply), {}, {}, {}, now);
+}
+
+// The branch stays, so that Apply knows whether its keys are still unchanged.
+void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
+  open.is_prepared = true;
+  Branch& branch = *open.branch;
+  std::vector<std::string> intents = branch.Intents(step.args.back());
+  if (IsPlanted(Mutation::kNoIntentForReadKey) && !branch.view().has_changes()) {
+    intents.clear();
+    Drop(step.step->branch);
+  }
+  Writes writes;
+  size_t bytes = 0;
+  for (size_t i = 0; i < intents.size(); ++i) {
+    const cluster::BlockRecordName name{.scope = step.step->scope,
+                                        .block = step.step->branch.block,
+                                        .ref = RefOf(branch.keys()[i])};
+    bytes += intents[i].size();
+    writes.Add({0, writes.Keep(name.Encode())}, Change::Put(intents[i], cluster::kNoExpiry));
+  }
+  if (bytes > kMostBranchBytes)
+    return coordinator_.AnswerBlock(step.id, ErrorReply(kBranchTooLarge));
+  coordinator_.EndBlock(step.id, OkReply(), writes.all(), {}, {}, now);
+}
+
+void Branches::Commit(const Step& step, Branch& branch, cluster::Time now) {
+  Writes writes(branch.view().changes());
+  if (const std::string_view outcome = step.args.back(); !outcome.empty())
+    writes.Add(step.keys[0], Change::Put(outcome, cluster::kNoExpiry));
+  now.unix_ms = branch.began_ms();
+  coordinator_.EndBlock(step.id, OkReply(), writes.all(), std::move(branch.view().notices()), {},
+                        now);
+}
+
+// An intent that is gone has been applied before. Without the branch, other writes may have come
+// between, and the changes replace only what the block has seen.
+void Branches::Apply(const Step& step, const Open* open, cluster::Time now) {
+  Writes writes;
+  for (size_t i = 0; i + 1 < step.keys.size(); i += 2) {
+    const auto stored = replica_.Read(step.keys[i], now.unix_ms);
+    if (stored && !*stored) continue;
+    const auto intent =
+        stored ? DecodeIntent(writes.Keep(std::string((*stored)->bytes))) : std::nullopt;
+    auto changes = intent ? cluster::DecodeChanges(intent->changes) : std::nullopt;
+    if (!changes) return coordinator_.AnswerBlock(step.id, ErrorReply(kDamagedBlockRecord));
+    if (open == nullptr) SplitOffExpiry(*changes);
+    writes.Add(step.keys[i + 1], *std::move(changes), open == nullptr ? &intent->seen : nullptr);
+    writes.Add(step.keys[i], Change::Delete());
+    now.unix_ms = intent->at_ms;
+  }
+  coordinator_.EndBlock(step.id, OkReply(), writes.all(),
+                        open == nullptr ? Notices() : std::move(open->branch->view().notices()), {},
+                        now);
+}
+
+void Branches::Erase(const Step& step, cluster::Time now) {
+  Writes writes;
+  for (const cluster::KeyRef& ref : step.keys) {
+    if (replica_.block_records().all().contains(ref.key)) writes.Add(ref, Change::Delete());
+  }
+  if (writes.all().empty()) return coordinator_.AnswerBlock(step.id, OkReply());
+  coordinator_.EndBlock(step.id, OkReply(), writes.all(), {}, {}, now);
+}
+
+// The reply waits until a majority has confirmed the term. A branch at another node is then of an
+// earlier term, and can no longer commit.
+void Branches::Ask(const Step& step, cluster::Time now) {
+  const auto outcome = replica_.Read(step.keys[0], now.unix_ms);
+  if (!outcome) return coordinator_.AnswerBlock(step.id, ErrorReply(kDamagedBlockRecord));
+  const uint64_t block = step.step->branch.block;
+  const bool may_commit =
+      !IsPlanted(Mutation::kAnswersWithoutEnding) &&
+      std::any_of(open_.lower_bound({block, 0}), open_.upper_bound({block, UINT32_MAX}),
+                  [](const auto& each) { return !each.second.is_prepared; });
+  const Verdict verdict = *outcome     ? Verdict::kCommitted
+                          : may_commit ? Verdict::kRuns
+                                       : Verdict::kAborted;
+  coordinator_.EndBlock(step.id, IntegerReply(std::to_underlying(verdict)), {}, {}, {}, now);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,101 @@
+#include "server/blocks/spanning/formats.h"
+
+#include "cluster/wire/message_fields.h"
+
+namespace cartwheel::server {
+namespace {
+
+constexpr uint8_t kBlockRecordFormat = 1;
+
+void FormatField(auto& io) {
+  uint8_t format = kBlockRecordFormat;
+  io.U8(format).Require(format == kBlockRecordFormat);
+}
+
+void ActionFields(auto& io, auto& action) {
+  io.U8(action.kind).Require(action.kind <= Action::Kind::kPresence);
+  io.DatabaseNumber(action.database).U8(action.protocol);
+  io.Require(action.protocol == resp::Protocol::kResp2 ||
+             action.protocol == resp::Protocol::kResp3);
+  io.List(action.words)
+      .Require(action.words.size() > (action.kind == Action::Kind::kImport ? 1U : 0U));
+}
+
+void ReplyFields(auto& io, auto& reply) {
+  io.U8(reply.summary.status).Require(reply.summary.status <= Status::kWrongType);
+  io.Varint(reply.summary.integer).Bytes(reply.bytes);
+}
+
+void IntentFields(auto& io, auto& intent) {
+  FormatField(io);
+  io.Bytes(intent.outcome).Varint(intent.at_ms);
+  io.Require(intent.at_ms >= 0 && intent.at_ms <= cluster::kMaxExpireAt);
+  io.Value(intent.seen).Bytes(intent.changes);
+}
+
+void OutcomeFields(auto& io, auto& keys) {
+  FormatField(io);
+  io.ListOf(keys, [&](auto& key) { io.DatabaseNumber(key.first).Bytes(key.second); });
+}
+
+template <typename Value>
+std::optional<Value> IfWhole(const cluster::MessageReader& in, Value& value) {
+  if (!in.ok() || !in.empty()) return std::nullopt;
+  return std::move(value);
+}
+
+}  // namespace
+
+void AppendAction(const Action& action, std::string& bytes) {
+  cluster::MessageWriter out(bytes);
+  ActionFields(out, action);
+}
+
+std::optional<std::vector<Action>> DecodeActions(std::string_view bytes) {
+  std::vector<Action> actions;
+  cluster::MessageReader in(bytes);
+  while (in.ok() && !in.empty()) ActionFields(in, actions.emplace_back());
+  return IfWhole(in, actions);
+}
+
+void AppendActionReply(const Reply& reply, std::string& bytes) {
+  cluster::MessageWriter out(bytes);
+  ReplyFields(out, reply);
+}
+
+std::optional<std::vector<Reply>> DecodeActionReplies(std::string_view bytes) {
+  std::vector<Reply> replies;
+  cluster::MessageReader in(bytes);
+  while (in.ok() && !in.empty()) ReplyFields(in, replies.emplace_back());
+  return IfWhole(in, replies);
+}
+
+std::string EncodeIntent(const Intent& intent) {
+  std::string bytes;
+  cluster::MessageWriter out(bytes);
+  IntentFields(out, intent);
+  return bytes;
+}
+
+std::optional<Intent> DecodeIntent(std::string_view bytes) {
+  Intent intent;
+  cluster::MessageReader in(bytes);
+  IntentFields(in, intent);
+  return IfWhole(in, intent);
+}
+
+std::string EncodeOutcome(std::span<const StoredKey> keys) {
+  std::string bytes;
+  cluster::MessageWriter out(bytes);
+  OutcomeFields(out, keys);
+  return bytes;
+}
+
+std::optional<std::vector<StoredKey>> DecodeOutcome(std::string_view bytes) {
+  std::vector<StoredKey> keys;
+  cluster::MessageReader in(bytes);
+  OutcomeFields(in, keys);
+  return IfWhole(in, keys);
+}
+
+}  // namespace cartwheel::server

@@ -1,0 +1,70 @@
+// Runs EXEC.
+//
+// The commands run one by one at the client's node. Without peers none of them waits, so one turn
+// and one commit make them atomic. A cluster has to run them where their keys are: it sends them as
+// one atomic block. Commands that only this node can run, such as INFO, run after that block.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "server/blocks/scripts.h"
+#include "server/calls/cluster_calls.h"
+#include "server/client/clients.h"
+#include "server/execute/block.h"
+#include "server/invoke/invoker.h"
+
+namespace cartwheel::server {
+
+class Transactions {
+ public:
+  // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
+  Transactions(const Config& config, Clients& clients, Telemetry& telemetry, Invoker& invoker,
+               Scripts& scripts, ClusterCalls* cluster)
+      : config_(config),
+        clients_(clients),
+        telemetry_(telemetry),
+        invoker_(invoker),
+        scripts_(scripts),
+        cluster_(cluster) {}
+
+  // Runs EXEC. The session must be inside MULTI.
+  void Exec(Session& session, Now now);
+  // Continues an EXEC that has waited for other nodes.
+  void Resume(Session& session, Now now);
+
+ private:
+  // Where a queued command runs in a cluster.
+  enum class Place : uint8_t {
+    kInBlock,
+    kAfterBlock,  // later commands may run before it
+    kEndsBlock,   // it runs after the block, and so do all later commands
+  };
+
+  bool AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
+                       std::vector<WatchedKey> watched, Now now);
+  Place PlaceOf(const Session& session, const QueuedCommand& queued, Args args,
+                cluster::Database selected) const;
+  void FillBlock(const Session& session, std::span<const QueuedCommand> queue,
+                 ForwardedTransaction& transaction);
+  bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
+                  std::span<const WatchedKey> watched, const Command* counted_as, Now now);
+  void CompareWatched(Session& session, Now now);
+  void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
+  void RunRest(Session& session, Now now);
+  bool MustWait(Session& session, const Command& command, Args args);
+
+  const Config& config_;
+  Clients& clients_;
+  Telemetry& telemetry_;
+  Invoker& invoker_;
+  Scripts& scripts_;
+  ClusterCalls* cluster_;
+  std::vector<size_t> in_block_;        // the places in the queue of the last block's commands
+  std::vector<size_t> key_indexes_;     // scratch, reused
+  std::vector<std::string_view> args_;  // scratch, reused
+};
+
+}  // namespace cartwheel::server

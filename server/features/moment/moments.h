@@ -1,0 +1,78 @@
+// This node's part in the moments that it or other nodes take (docs/moments.md). It holds writes
+// back, freezes its records, and answers with their pieces until the moment is released.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/replica/record_watcher.h"
+#include "server/features/moment/change_journal.h"
+#include "server/features/moment/mailbox.h"
+#include "server/text/now.h"
+
+namespace cartwheel::server {
+
+class ClusterCalls;
+
+class Moments final : cluster::RecordWatcher {
+ public:
+  // All arguments must outlive this object. `calls` is nullptr on a node without peers.
+  Moments(const Member& member, cluster::Replica& replica, ClusterCalls* calls, uint64_t seed);
+  ~Moments() override;
+
+  PostOffice& post() { return post_; }
+  // No moment is going to have a base before this one.
+  void ForgetBefore(int64_t base_ms);
+  size_t size() const { return shares_.size(); }
+
+  void BeforeCommit(Now now) {
+    if (!mailbox_.empty()) ReadLetters(now);
+  }
+  // Call before the store changes again. `failure` is nullptr if the commit has succeeded.
+  void AfterCommit(const storage::Error* failure, bool has_paused_script, Now now) {
+    if (!shares_.empty() || !answers_.empty()) Advance(failure, has_paused_script, now);
+  }
+  int64_t NextDeadline() const { return mailbox_.empty() ? due_us_ : 0; }
+
+ private:
+  struct Share;
+  struct Base {
+    ChangeJournal::Mark mark;
+    std::string sources;  // as in MomentStep
+  };
+
+  void BeforeChange(std::string_view store_key) override;
+  void BeforeFlush(std::optional<cluster::Database> database) override;
+
+  void ReadLetters(Now now);
+  void On(MailAddress from, const MomentStep& step, Now now);
+  Pieces Answer(cluster::NodeId from, const AskPieces& ask);
+  void Advance(const storage::Error* failure, bool has_paused_script, Now now);
+  std::optional<std::string> TryStep(Share& share, bool has_paused_script);
+  bool IsDrained(Share& share);
+  bool AreCoordinatorsHeld(const Share& share) const;
+  void Freeze(Share& share);
+  cluster::PartitionSet WithOutcomes() const;
+  std::optional<std::string_view> ChangesOf(const Share& share, cluster::Partition partition) const;
+  void Drop(const Share& share);
+
+  const Member& member_;
+  cluster::Replica& replica_;
+  ClusterCalls* calls_;
+  PostOffice post_;
+  Mailbox mailbox_{post_, kMailboxOfMoments};
+  ChangeJournal journal_;
+  std::map<int64_t, Base> bases_;
+  std::map<MailAddress, std::unique_ptr<Share>> shares_;
+  // They wait for the commit, which tells whether the disk has failed a read.
+  std::vector<std::pair<MailAddress, Pieces>> answers_;
+  uint64_t snapshots_ = 0;
+  int64_t due_us_ = INT64_MAX;
+};
+
+}  // namespace cartwheel::server

@@ -1,0 +1,42 @@
+// CONFIG: options at run time, and the file they came from.
+#include "server/client/telemetry.h"
+#include "server/config/config.h"
+#include "server/features/options/option_changes.h"
+#include "server/features/options/shared_options.h"
+#include "server/invoke/remote_subscribers.h"
+#include "server/table/handlers.h"
+
+namespace cartwheel::server {
+
+void ConfigGet(CommandContext& context, const Config& config) {
+  const auto options = GetConfig(config, context.args.subspan(2));
+  context.reply.Map(options.size());
+  for (const auto& [name, value] : options) {
+    context.reply.Bulk(name);
+    context.reply.Bulk(value);
+  }
+}
+
+void ConfigSet(CommandContext& context, OptionChanges& changes, SharedOptions& shared,
+               RemoteSubscribers& subscribers) {
+  if (context.args.size() % 2 == 1)
+    return context.reply.Error("ERR wrong number of arguments for 'config|set' command");
+  const Args names_and_values = context.args.subspan(2);
+  if (const auto set = changes.Set(names_and_values, context.now); !set)
+    return context.reply.Error(set.error());
+  if (shared.NoteSet(names_and_values, context.now))
+    subscribers.AwaitPeers(context.session, context.now);
+  context.reply.Ok();
+}
+
+void ConfigRewrite(CommandContext& context, OptionChanges& changes) {
+  const auto written = changes.Rewrite();
+  written ? context.reply.Ok() : context.reply.Error(written.error());
+}
+
+void ConfigResetStat(CommandContext& context, Telemetry& telemetry) {
+  telemetry.ResetStatistics();
+  context.reply.Ok();
+}
+
+}  // namespace cartwheel::server

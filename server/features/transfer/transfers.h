@@ -1,0 +1,32 @@
+// This node's imports and exports, which run in slices between the commands of clients.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/features/transfer/export_cutover.h"
+#include "server/features/transfer/exporter.h"
+#include "server/features/transfer/importer.h"
+#include "server/features/transfer/inspector.h"
+#include "server/features/transfer/own_links.h"
+#include "server/features/transfer/redis_replicas.h"
+
+namespace cartwheel::server {
+
+struct Transfers {
+  Dialer dialer;
+  OwnLinks own_links;
+  Importer importer;
+  Inspector inspector;
+  Exporter exporter;
+  RedisReplicas replicas;
+  std::optional<ExportCutover> export_cutover{};
+
+  // Call when an internal client of theirs has replies, or a source has sent something.
+  void Wake();
+  void Tick(Now now);
+  int64_t NextDeadline() const;
+};
+
+}  // namespace cartwheel::server

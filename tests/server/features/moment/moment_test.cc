@@ -1,0 +1,351 @@
+// Moments of one, three and five nodes. Each becomes an RDB file, which a lone node loads and
+// shows.
+#include "server/features/moment/moment.h"
+
+#include <algorithm>
+#include <fstream>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "server/features/backup/backups.h"
+#include "server/features/backup/record_pile.h"
+#include "server/features/moment/moment_reader.h"
+#include "server/features/moment/moments.h"
+#include "server/features/transfer/moment_export.h"
+#include "server/features/transfer/rdb_writer.h"
+#include "server/ops/redis_dump.h"
+#include "server/text/text.h"
+#include "tests/random.h"
+#include "tests/server/cluster_tester.h"
+#include "tests/storage/storage_testing.h"
+
+namespace cartwheel::server::moment_test {
+namespace {
+
+using testing::HasSubstr;
+using Contents = std::map<std::string, std::string>;
+
+// A cluster, or a node without peers.
+class Nodes {
+ public:
+  explicit Nodes(size_t count) {
+    Config config = ServerTester::InMemory();
+    config.collection_page_bytes = 256;
+    config.hash_max_listpack_entries = 4;
+    count == 1 ? void(alone_.emplace(config))
+               : void(cluster_.emplace(count, cluster::Levels{}, config));
+  }
+
+  ClusterTester& cluster() { return *cluster_; }
+  ServerTester& at(size_t node) { return alone_ ? *alone_ : cluster_->at(node); }
+  Moments& MomentsAt(size_t node) { return at(node).server().parts().backups.parts.moments; }
+  void Hop() { alone_ ? alone_->EndTurn() : void(cluster_->Hop()); }
+  void Advance(int64_t us) { alone_ ? alone_->Advance(us) : cluster_->Advance(us); }
+  resp::Reply Ask(size_t node, const std::string& line) {
+    if (cluster_) return cluster_->Ask(node, "client", line);
+    alone_->Receive("client", line + "\r\n");
+    alone_->EndTurn();
+    std::vector<resp::Reply> replies;
+    while ((replies = alone_->TakeReplies("client")).empty()) alone_->Advance(1000);
+    return replies[0];
+  }
+
+  Contents Show(size_t node) {
+    Contents contents;
+    for (const std::string database : {"1", "0"}) {
+      Ask(node, "SELECT " + database);
+      for (const resp::Reply keys = Ask(node, "KEYS *"); const resp::Reply& key : keys.elements)
+        contents[database + key.text] =
+            ValueOf(node, key.text) + ToString(Ask(node, "PEXPIRETIME " + key.text));
+    }
+    return contents;
+  }
+
+ private:
+  std::string ValueOf(size_t node, const std::string& key) {
+    const std::string type = Ask(node, "TYPE " + key).text;
+    if (type != "hash" && type != "set") return Ask(node, "DUMP " + key).text;
+    const resp::Reply all = Ask(node, (type == "set" ? "SMEMBERS " : "HGETALL ") + key);
+    const size_t step = type == "set" ? 1 : 2;
+    std::vector<std::string> items;
+    for (size_t i = 0; i < all.elements.size(); i += step)
+      items.push_back(all.elements[i].text + '=' + all.elements[i + step - 1].text);
+    std::ranges::sort(items);
+    return fmt::format("{} {}", fmt::join(items, " "),
+                       ToString(Ask(node, "HPEXPIRETIME " + key + " FIELDS 2 1 2")));
+  }
+
+  std::optional<ServerTester> alone_;
+  std::optional<ClusterTester> cluster_;
+};
+
+std::string RandomCommand(Random& random) {
+  const uint64_t n = random.Below(60);
+  const uint64_t key = random.Below(2);
+  std::string items;
+  for (uint64_t left = 2 + 2 * random.Below(random.Percent(30) ? 150 : 3); left > 0; --left)
+    items += fmt::format(" {}", random.Below(600));
+  const std::string any = fmt::format("{}{}", "shlxzejb"[random.Below(8)], key);
+  static const std::vector<std::string> kForms = {
+      "SET s{0} {1}",
+      "INCR s{0}",
+      "SETBIT s{0} {1}0000 1",
+      "HSET h{0}{2}",
+      "HSET h{0}{2}",
+      "HDEL h{0}{2}",
+      "HINCRBY h{0} {1} 3",
+      "HEXPIRE h{0} 9000 FIELDS 2 1 2",
+      "RPUSH l{0}{2}",
+      "LPUSH l{0}{2}",
+      "LPOP l{0} {1}",
+      "LTRIM l{0} -{1} -1",
+      "LSET l{0} {1} x",
+      "SADD x{0}{2}",
+      "SREM x{0}{2}",
+      "ZADD z{0}{2}",
+      "ZINCRBY z{0} 2 {1}",
+      "ZPOPMIN z{0} {1}",
+      R"(EVAL "for i = 0, {1} do redis.call('xadd', KEYS[1], '*', 'f', i) end" 1 e{0})",
+      "XTRIM e{0} MAXLEN {1}",
+      "XGROUP CREATE e{0} g 0",
+      "XREADGROUP GROUP g c{1} COUNT 5 STREAMS e{0} >",
+      R"(JSON.MERGE j{0} $ '{{"m{1}":[]}}')",
+      "JSON.ARRINSERT j{0} $.* 0{2}",
+      "BF.MADD b{0}{2}",
+      "DEL {3}",
+      "EXPIRE {3} 9{1}00",
+      "COPY {3} {3} DB 1 REPLACE",
+      "RENAME {3} other"};
+  if (random.Below(200) == 0) return random.Percent(50) ? "FLUSHDB" : "FLUSHALL";
+  return fmt::format(fmt::runtime(kForms[random.Below(kForms.size())]), key, n, items, any);
+}
+
+class MomentOf : public testing::TestWithParam<size_t> {
+ protected:
+  std::string TryToTake(size_t node, const MomentTerms& terms = {.is_whole = true}) {
+    taker_ = node;
+    moment_.emplace(nodes_.MomentsAt(node).post(), terms, nodes_.at(node).now());
+    for (int hops = 1;; ++hops) {
+      if (const auto outcome = moment_->Take(nodes_.at(node).now())) return *outcome;
+      hops < 50 ? nodes_.Hop() : nodes_.Advance(5'000);
+    }
+  }
+  // `meanwhile` gets the pieces so far.
+  std::string Read(Reading reading, const std::function<void(const std::string&)>& meanwhile = {}) {
+    MomentReader reader(*moment_, reading);
+    std::string pieces;
+    while (!reader.is_done() && !HasFailure()) {
+      EXPECT_EQ(reader.Ask(2000, nodes_.at(taker_).now()), "");
+      if (meanwhile) meanwhile(pieces);
+      nodes_.Hop();
+      pieces += reader.Take(nodes_.at(taker_).now());
+    }
+    return pieces;
+  }
+  std::unique_ptr<Nodes> Load(const std::string& pieces) {
+    RdbWriter rdb({EncodingsOf(Config())}, EncodeFunctionsDump({}));
+    rdb.AddPieces(pieces, moment_->terms().time_ms);
+    rdb.End();
+    EXPECT_EQ(rdb.error(), "");
+    const std::string path = directory_.path() + "/file";
+    std::ofstream(path) << rdb.Take();
+    auto loaded = std::make_unique<Nodes>(1);
+    EXPECT_EQ(loaded->Ask(0, "DYN.IMPORT FILE " + path).text, "OK");
+    return loaded;
+  }
+  void Write(int commands) {
+    while (commands-- > 0) nodes_.Ask(taker_, RandomCommand(random_));
+  }
+
+  Random random_{GetParam() + static_cast<uint64_t>(GTEST_FLAG_GET(random_seed))};
+  storage::TempDirectory directory_;
+  Nodes nodes_{GetParam()};
+  size_t taker_ = 0;
+  std::optional<Moment> moment_;
+};
+INSTANTIATE_TEST_SUITE_P(Nodes, MomentOf, testing::Values(1, 3, 5),
+                         testing::PrintToStringParamName());
+
+TEST_P(MomentOf, HasEachBlockWholeWheneverItBegins) {
+  const std::string script = R"(EVAL "for i = 1, 4 do redis.call('incr', KEYS[i]) end" 4 a b c d)";
+  nodes_.Ask(0, script);
+  for (size_t hops = 0; hops < 25; ++hops) {
+    nodes_.at(0).Receive("writer", script + "\r\n" + script + "\r\n");
+    for (size_t i = 0; i < hops; ++i) nodes_.Hop();
+    ASSERT_EQ(TryToTake(hops % GetParam()), "");
+    const auto counts = Load(Read(Reading::kKeys))->Ask(0, "MGET a b c d").elements;
+    EXPECT_GT(ParseInteger(counts[0].text), static_cast<int64_t>(2 * hops));
+    for (const resp::Reply& count : counts)
+      EXPECT_EQ(count.text, counts[0].text) << "after " << hops << " hops";
+    nodes_.Advance(10'000);
+    EXPECT_EQ(nodes_.at(0).Take("writer"), "$-1\r\n$-1\r\n");
+  }
+}
+
+TEST_P(MomentOf, CommandsOfEachKindGoOnInTheirOrderAfterTheHold) {
+  const std::string incr = R"~(EVAL "return redis.call('incr', 'n')" )~";
+  for (const std::string& command :
+       {incr + "0", incr + "1 n", incr + "2 n m", std::string("INCR n"), std::string("RPUSH n x"),
+        std::string("APPEND n x")}) {
+    for (size_t node = 0; node < GetParam(); ++node) {
+      nodes_.Ask(0, "DEL n");
+      moment_.emplace(nodes_.MomentsAt(0).post(), MomentTerms{.is_whole = true},
+                      nodes_.at(0).now());
+      moment_->Take(nodes_.at(0).now());
+      nodes_.Advance(5'000);
+      nodes_.at(node).Receive("writer", fmt::format("{0}\r\n{0}\r\n", command));
+      nodes_.Advance(5'000);
+      moment_.reset();
+      nodes_.Advance(20'000);
+      EXPECT_EQ(nodes_.at(node).Take("writer"), ":1\r\n:2\r\n") << command << " at node " << node;
+    }
+  }
+}
+
+TEST_P(MomentOf, ShowsNoWriteThatComesWhileItIsRead) {
+  while (nodes_.Show(0).size() < 10) Write(200);
+  ASSERT_EQ(TryToTake(0), "");
+  const Contents then = nodes_.Show(0);
+  EXPECT_EQ(Load(Read(Reading::kKeys, [this](const auto&) { Write(1); }))->Show(0), then);
+}
+
+// The taker reads its own records first, so the source changes with it.
+TEST_P(MomentOf, ChangesOfAnyOwnerBringTheBaseUpToDate) {
+  for (size_t node = 0; node < GetParam(); ++node)
+    nodes_.at(node).server().parts().replica.pages().SetPageBytes(256 + 200 * node);
+  const auto engine = storage::NewMemoryEngine();
+  RecordPile pile(*engine);
+  int64_t base_ms = 0;
+  for (int round = 0; round < 40 && !HasFailure(); ++round) {
+    Write(15);
+    ASSERT_EQ(TryToTake(random_.Below(GetParam()), {base_ms, base_ms, false, true}), "");
+    base_ms = moment_->terms().time_ms;
+    EXPECT_EQ(moment_->sources().begin()->second.changes.any(), round > 0);
+    const Contents then = nodes_.Show(0);
+    Write(5);
+    const std::string changes = Read(Reading::kChanges);
+    cluster::ByteReader in(changes);
+    while (const auto piece = TakePiece(in)) ASSERT_TRUE(pile.Add(*piece));
+    std::string keys;
+    pile.ForEach([&keys](const Piece& piece) {
+      AppendPiece(piece, keys);
+      return true;
+    });
+    EXPECT_EQ(Load(keys)->Show(0), then) << "in round " << round;
+  }
+}
+
+TEST_P(MomentOf, AChangeOfALargeCollectionCostsItsPages) {
+  nodes_.Ask(0, R"(EVAL "for i = 1, 5000 do redis.call('hset', KEYS[1], i, i) end" 1 h)");
+  ASSERT_EQ(TryToTake(0, {.is_base = true}), "");
+  const size_t whole = Read(Reading::kChanges).size();
+  const int64_t base_ms = moment_->terms().time_ms;
+  nodes_.Ask(0, "HSET h 1 new");
+  ASSERT_EQ(TryToTake(GetParam() - 1, {base_ms, base_ms, false, true}), "");
+  const std::string changes = Read(Reading::kChanges);
+  EXPECT_THAT(changes, HasSubstr("new"));
+  EXPECT_LT(changes.size(), whole / 100);
+}
+
+class MomentInFailure : public MomentOf {};
+INSTANTIATE_TEST_SUITE_P(Nodes, MomentInFailure, testing::Values(5));
+
+TEST_P(MomentInFailure, AnotherOwnerGoesOnWithinALargeCollection) {
+  nodes_.Ask(0, R"(EVAL "for i = 1, 2000 do redis.call('rpush', KEYS[1], i) end" 1 l)");
+  const Contents then = nodes_.Show(0);
+  std::vector<size_t> nodes = nodes_.cluster().NodesFor("l");
+  std::sort(nodes.begin(), nodes.begin() + 3);
+  ASSERT_EQ(TryToTake(nodes[4]), "");
+  const size_t all = Read(Reading::kKeys).size();
+  const auto lose_owners = [&](const std::string& pieces) {
+    if (pieces.size() > all / 4) nodes_.cluster().CutOff(nodes[0]);
+    if (pieces.size() > all * 3 / 4) nodes_.cluster().CutOff(nodes[1]);
+  };
+  EXPECT_EQ(Load(Read(Reading::kKeys, lose_owners))->Show(0), then);
+}
+
+// One owner has a write that the others lack, so it is the only source of that partition.
+TEST_P(MomentInFailure, AnExportTakesAnotherMomentWhenItsOnlySourceIsLost) {
+  const std::vector<size_t> nodes = nodes_.cluster().NodesFor("k");
+  nodes_.at(nodes[2]).server().parts().replica.vnodes().Mint(cluster::PartitionOfKey("k"));
+  nodes_.Ask(0, "SET k first");
+  nodes_.Advance(20'000);
+  MomentExport keys(nodes_.MomentsAt(nodes[4]).post());
+  RdbWriter rdb({EncodingsOf(Config())}, EncodeFunctionsDump({}));
+  Progress progress("exporting", 0);
+  for (int step = 0; !rdb.is_done(); ++step) {
+    ASSERT_EQ(keys.Work(rdb, progress, nodes_.at(nodes[4]).now()), "");
+    if (step == 3) {  // the moment is taken
+      nodes_.cluster().Cut(nodes[2], nodes[4]);
+      nodes_.cluster().CutOff(nodes[2]);
+      nodes_.Ask(nodes[0], "SET k second");
+    }
+    nodes_.Advance(5'000);
+  }
+  EXPECT_THAT(rdb.Take(), HasSubstr("second"));
+}
+
+TEST_P(MomentInFailure, ASilentNodeDelaysWritesOnlyBriefly) {
+  const std::vector<size_t> nodes = nodes_.cluster().NodesFor("k");
+  ServerTester& coordinator = nodes_.at(nodes[0]);
+  nodes_.cluster().Freeze(nodes[4]);
+  moment_.emplace(nodes_.MomentsAt(nodes[1]).post(), MomentTerms{.is_whole = true},
+                  coordinator.now());
+  moment_->Take(coordinator.now());
+  nodes_.cluster().Settle();
+  coordinator.Receive("writer", "SET k v\r\n");
+  nodes_.Advance(20'000);
+  EXPECT_EQ(coordinator.Take("writer"), "");
+  nodes_.Advance(40'000);
+  EXPECT_EQ(coordinator.Take("writer"), "+OK\r\n");
+  ASSERT_EQ(TryToTake(nodes[1]), "");
+  EXPECT_EQ(Load(Read(Reading::kKeys))->Ask(0, "GET k").text, "v");
+}
+
+TEST_P(MomentInFailure, NodesDropTheMomentOfALostTakerWhichGetsNoOther) {
+  ASSERT_EQ(TryToTake(0), "");
+  EXPECT_EQ(nodes_.MomentsAt(1).size(), 1U);
+  nodes_.cluster().CutOff(0);
+  EXPECT_EQ(nodes_.MomentsAt(1).size(), 0U);
+  EXPECT_THAT(TryToTake(0), HasSubstr("too few owners"));
+}
+
+TEST(MomentSources, AnOwnerThatLacksAWriteIsNoSource) {
+  const auto with_writes = [](uint64_t actor, uint64_t number) {
+    cluster::ReceivedDots dots;
+    dots.RaiseBase(cluster::ActorId{actor}, number);
+    std::vector<FrozenPartition> all;
+    for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+      all.push_back({.partition = partition, .is_complete = true, .is_settled = true});
+      dots.EncodeTo(all.back().dots);
+    }
+    return all;
+  };
+  FrozenByNode frozen{{cluster::NodeId{1}, with_writes(7, 1)},
+                      {cluster::NodeId{2}, with_writes(7, 2)}};
+  EXPECT_THAT(*FindSources(frozen, 2), testing::ElementsAre(testing::Key(cluster::NodeId{2})));
+  frozen[cluster::NodeId{2}][5].is_settled = false;
+  EXPECT_EQ(FindSources(frozen, 2).error(), "partition 5 has an unfinished decision");
+  frozen[cluster::NodeId{3}] = with_writes(8, 1);
+  EXPECT_THAT(FindSources(frozen, 2).error(), HasSubstr("no complete copy"));
+}
+
+TEST(ChangeJournal, ListsABusyKeyOnceAndForgetsAllAtItsLimit) {
+  ChangeJournal journal(100);
+  const auto first = journal.TakeMark();
+  const std::string key = FirstStoreKeyOf(0);
+  for (int i = 0; i < 100; ++i) journal.Note(key);
+  EXPECT_EQ(journal.Between(first, journal.TakeMark(), 0), '\x0b' + key);
+  journal.Note(key + std::string(100, 'k'));
+  EXPECT_EQ(journal.Between(first, journal.TakeMark(), 0), std::nullopt);
+}
+
+}  // namespace
+}  // namespace cartwheel::server::moment_test
