@@ -25,8 +25,10 @@
 #include "server/config/config.h"
 #include "server/config/local_nodes.h"
 #include "server/core/server.h"
+#include "server/features/build_features.h"
 #include "server/features/options/cache_mark.h"
 #include "server/features/transfer/importer.h"
+#include "server/features/transfer/transfers.h"
 #include "server/invoke/client_words.h"
 #include "server/peers/ignored_options.h"
 #include "server/peers/membership_driver.h"
@@ -322,7 +324,7 @@ int RunNode(CommandLine command_line, const Supervisor::OnReady& on_ready) {
                  .stopwatch_us = StopwatchMicros,
                  .identity = *identity,
                  .users = *std::move(users)},
-                std::move(*store), ReadClocks());
+                std::move(*store), BuildFeatures, ReadClocks());
   server.parts().tls = std::move(tls);
   if (!command_line.to_import.empty()) {
     const std::string error =

@@ -31,6 +31,7 @@ no-shared-ptr%^(resp|storage|cluster|server)/%^server/text/log\.cc%std::(shared_
 numbers-by-from-chars%^(resp|storage|cluster|server)/%^server/text/text\.cc%[^_a-z](atoi|atol|atoll|atof|strtol|strtoll|strtoul|strtoull|strtod|stoi|stol|stoll|stoul|stoull|stod|stof|sscanf)\(
 no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](strcpy|strcat|sprintf|vsprintf|gets)\(
 clang-refuses-stable-algorithms%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(stable_sort|stable_partition|inplace_merge)\(
+no-code-for-release-0.3%^(storage|cluster|server)/%-%Release03|release_03|MaySpan\(
 the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=|[cC]ommand [=!]= &k
 no-leftovers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(^|[^A-Za-z_])(TODO|FIXME|XXX|HACK)([^A-Za-z_]|$)
 tests-do-not-sleep%^tests/.*\.(cc|h)$%^tests/(process|bench)/%sleep_for|sleep_until|[^_a-z]u?sleep\(|nanosleep
@@ -43,7 +44,8 @@ RULES
 rooms() {
   cat <<'ROOMS'
 cluster base record ring team wire replica members repair decision coordinator
-server text json script config tls stats ops table acl client execute peers calls invoke blocks commands watch shell
+server text json script config tls stats ops table acl client execute peers calls invoke blocks core features commands watch shell
+server/features options key_news sentinel tags moment transfer backup oversight
 ROOMS
 }
 
@@ -73,7 +75,7 @@ check_tree() {
       while read -r file; do [[ -f $root/$file ]] && echo "$file"; done |
       (cd "$root" && xargs -r -d '\n' grep -nHIE -- "$pattern"))
     if [[ -n $hits ]]; then
-      echo "$hits" | sed "s/^/$rule: /"
+      echo "$hits" | sed "s%^%$rule: %"
       status=1
     fi
   done < <(rules; order_rules)
@@ -118,6 +120,7 @@ no-shared-ptr%server/x.cc%std::shared_ptr<int> p;
 numbers-by-from-chars%server/x.cc%int n = atoi(text);
 no-unsafe-strings%server/x.cc%  strcpy(to, from);
 clang-refuses-stable-algorithms%cluster/x.cc%  std::ranges::stable_sort(teams);
+no-code-for-release-0.3%cluster/x.cc%  if (peer.IsOfRelease03()) return;
 the-row-knows-the-command%server/x.cc%  if (command.name == "set") return;
 no-leftovers%server/x.cc%// TODO finish
 tests-do-not-sleep%tests/server/x.cc%std::this_thread::sleep_for(1s);
@@ -128,7 +131,7 @@ one-source-a-class%server/core/x.cc%TWICE
 in-a-room%cluster/x.cc%int x;
 BREACHES
   # Each folder reaches for the one right above it.
-  order_rules | sed -E 's,^([^%]*)%\^([^%]*)%-%\^(#include "[a-z]*/)\(([a-z]*).*,\1%\2x.cc%\3\4/x.h",'
+  order_rules | sed -E 's,^([^%]*)%\^([^%]*)%-%\^(#include "[a-z/]*/)\(([a-z_]*).*,\1%\2x.cc%\3\4/x.h",'
 }
 
 self_test() {

@@ -24,7 +24,7 @@ std::optional<std::string> LongScripts::Kill(bool function) {
   return WhyNotKill(elsewhere_.begin()->second.script, function);
 }
 
-void LongScripts::PeerUp(cluster::NodeId peer) const {
+void LongScripts::PeerUp(cluster::NodeId peer, Now /*now*/) {
   if (told_.runs) Tell(peer);
 }
 
@@ -42,12 +42,12 @@ void LongScripts::On(cluster::NodeId from, const cluster::LongScript& script, No
 }
 
 // The script may have ended meanwhile.
-void LongScripts::On(const cluster::KillScript& kill) {
+void LongScripts::On(cluster::NodeId /*from*/, const cluster::KillScript& kill, Now /*now*/) {
   std::ignore = blocks_.Kill(kill.is_function);
 }
 
-void LongScripts::EndTurn() {
-  if ((!blocks_.paused() && !told_.runs) || !member_.has_peers()) return;
+void LongScripts::EndTurn(bool /*has_own_replies*/, Now /*now*/) {
+  if (!blocks_.paused() && !told_.runs) return;
   const int64_t began_us = blocks_.paused_block().began_us;
   if (blocks_.long_script() == told_ && began_us == told_began_us_) return;
   told_ = blocks_.long_script();

@@ -11,11 +11,12 @@
 
 #include "cluster/wire/client_news.h"
 #include "server/blocks/block_runner.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class LongScripts {
+class LongScripts final : public TurnPart {
  public:
   // All outlive it.
   LongScripts(const Config& config, BlockRunner& blocks, const Member& member)
@@ -29,11 +30,11 @@ class LongScripts {
   // As BlockRunner::Kill. If this node runs no long script, it is about one of a peer.
   std::optional<std::string> Kill(bool function);
 
-  void PeerUp(cluster::NodeId peer) const;
-  void PeerDown(cluster::NodeId peer) { elsewhere_.erase(peer); }
+  void PeerUp(cluster::NodeId peer, Now now) override;
+  void PeerDown(cluster::NodeId peer, Now /*now*/) override { elsewhere_.erase(peer); }
   void On(cluster::NodeId from, const cluster::LongScript& script, Now now);
-  void On(const cluster::KillScript& kill);
-  void EndTurn();
+  void On(cluster::NodeId from, const cluster::KillScript& kill, Now now);
+  void EndTurn(bool has_own_replies, Now now) override;
 
  private:
   struct Elsewhere {

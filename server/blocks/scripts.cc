@@ -264,24 +264,11 @@ void Scripts::ForgetEverywhere() {
   }
 }
 
-void Scripts::OnMessage(cluster::NodeId from, const cluster::Message& message, Now now) {
-  if (const auto* const asked = std::get_if<cluster::AskScript>(&message)) {
-    Tell(from, asked->name);
-  } else if (const auto* const told = std::get_if<cluster::TellScript>(&message)) {
-    const bool is_script = !told->name.starts_with(kFunctionPrefix);
-    if (told->is_known && is_script && !blocks_.paused()) {
-      std::ignore = blocks_.MakeEngine().Load(told->body, ScriptEngine::Lifetime::kKept);
-    }
-    if (search_.On(from, *told)) clients_.WakeAt(now.monotonic_us);
-  } else if (const auto* const library = std::get_if<cluster::TellLibrary>(&message)) {
-    functions_.On(*library);
-  } else if (std::holds_alternative<cluster::ForgetScripts>(message)) {
-    Forget();
-  } else if (const auto* const script = std::get_if<cluster::LongScript>(&message)) {
-    long_scripts_.On(from, *script, now);
-  } else if (const auto* const kill = std::get_if<cluster::KillScript>(&message)) {
-    long_scripts_.On(*kill);
-  }
+void Scripts::On(cluster::NodeId from, const cluster::TellScript& told, Now now) {
+  const bool is_script = !told.name.starts_with(kFunctionPrefix);
+  if (told.is_known && is_script && !blocks_.paused())
+    std::ignore = blocks_.MakeEngine().Load(told.body, ScriptEngine::Lifetime::kKept);
+  if (search_.On(from, told)) clients_.WakeAt(now.monotonic_us);
 }
 
 void Scripts::Tell(cluster::NodeId peer, std::string_view name) {

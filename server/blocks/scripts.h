@@ -66,7 +66,13 @@ class Scripts {
   // Turns EVALSHA into EVAL, for a transaction. Otherwise the hash
   // travels. So does the hash of a script that this node does not know.
   void NameAsText(const Command& command, std::vector<std::string_view>& args);
-  void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
+  void On(cluster::NodeId from, const cluster::AskScript& asked, Now /*now*/) {
+    Tell(from, asked.name);
+  }
+  void On(cluster::NodeId from, const cluster::TellScript& told, Now now);
+  void On(cluster::NodeId /*from*/, const cluster::ForgetScripts& /*forget*/, Now /*now*/) {
+    Forget();
+  }
 
  private:
   // Who waits for the paused block: `session` on a node without peers, or `call` in a cluster.

@@ -98,7 +98,7 @@ void SharedFunctions::DeleteAll(Now now) {
   std::ignore = Restore({}, Policy::kFlush, now);
 }
 
-void SharedFunctions::On(const cluster::TellLibrary& told) {
+void SharedFunctions::On(cluster::NodeId /*from*/, const cluster::TellLibrary& told, Now /*now*/) {
   if (!register_.Merge(LibraryIn(told))) return;
   Store();
   // While no library is left out, a change that clashes with no name changes no other library.
@@ -111,7 +111,7 @@ void SharedFunctions::On(const cluster::TellLibrary& told) {
   if (!blocks_.paused()) Build();
 }
 
-void SharedFunctions::PeerUp(cluster::NodeId peer) {
+void SharedFunctions::PeerUp(cluster::NodeId peer, Now /*now*/) {
   for (const LatestValue* const each : EarliestFirst())
     member_.node().peers().Send(peer, MessageOfLibrary(*each));
 }
@@ -131,7 +131,8 @@ void SharedFunctions::OnBlockEnded() {
   if (is_outdated_) Build();
 }
 
-void SharedFunctions::OnCommitFailed() {
+void SharedFunctions::AfterCommit(const storage::Error* failure, Now /*now*/) {
+  if (failure == nullptr) return;
   register_.Load(engine_, kLibraryPrefix, DecodeLibrary);
   is_outdated_ = true;
   if (!blocks_.paused()) Build();

@@ -14,6 +14,7 @@
 
 #include "cluster/base/node_id.h"
 #include "server/blocks/block_runner.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "server/script/function_libraries.h"
 #include "server/text/now.h"
@@ -21,7 +22,7 @@
 
 namespace cartwheel::server {
 
-class SharedFunctions {
+class SharedFunctions final : public TurnPart {
  public:
   using Policy = FunctionLibraries::Policy;
 
@@ -37,15 +38,15 @@ class SharedFunctions {
 
   // --- Other nodes
 
-  void On(const cluster::TellLibrary& told);
-  void PeerUp(cluster::NodeId peer);
+  void On(cluster::NodeId from, const cluster::TellLibrary& told, Now now);
+  void PeerUp(cluster::NodeId peer, Now now) override;
   // Tells the peer the library of that function. Returns false if there is none.
   bool TellOf(std::string_view function, cluster::NodeId peer);
 
   // Nothing can be loaded while a script is paused: what came meanwhile is loaded now.
   void OnBlockEnded();
-  // What the turn has changed was not kept.
-  void OnCommitFailed();
+  // After a failed commit, the libraries are again those of the store.
+  void AfterCommit(const storage::Error* failure, Now now) override;
 
  private:
   std::vector<const LatestValue*> EarliestFirst() const;

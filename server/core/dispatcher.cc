@@ -11,7 +11,6 @@
 #include "server/client/clients.h"
 #include "server/core/redirect.h"
 #include "server/execute/stored_args.h"
-#include "server/features/backup/backups.h"
 #include "server/invoke/access_control.h"
 #include "server/invoke/client_words.h"
 #include "server/invoke/lifecycle.h"
@@ -273,8 +272,7 @@ Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
   if (session.transaction.is_open && !command->HasTrait(kNotQueued)) {
     Enqueue(session, *command, args);
   } else if (parts_.calls.HoldIfNeeded(session, *command, args) ||
-             (!parts_.config.backup.empty() &&
-              parts_.backups.flushes.HoldIfFlush(session, *command, now))) {
+             turn_.HoldIfNeeded(session, *command, now)) {
     return Fate::kStays;
   } else {
     RunCommand(session, *command, args, now);

@@ -9,6 +9,7 @@
 
 #include "cluster/record/value.h"
 #include "server/client/session.h"
+#include "server/core/turn_parts.h"
 #include "server/invoke/invoker.h"
 #include "server/table/parts.h"
 #include "server/table/quorum_request.h"
@@ -17,8 +18,9 @@ namespace cartwheel::server {
 
 class Dispatcher {
  public:
-  // Both arguments must outlive this object.
-  Dispatcher(const Parts& parts, Invoker& invoker) : parts_(parts), invoker_(invoker) {}
+  // All arguments must outlive this object.
+  Dispatcher(const Parts& parts, Invoker& invoker, const TurnParts& turn)
+      : parts_(parts), invoker_(invoker), turn_(turn) {}
 
   void Receive(Session& session, std::string_view bytes, Now now);
   // Call when the client has sent its last byte. Runs the remaining requests up to the first one
@@ -49,6 +51,7 @@ class Dispatcher {
 
   const Parts& parts_;
   Invoker& invoker_;
+  const TurnParts& turn_;
   std::vector<std::string_view> arguments_ahead_;  // scratch, reused
   std::vector<cluster::KeyRef> keys_ahead_;        // scratch, reused
 };

@@ -9,9 +9,6 @@
 #include "server/calls/local_calls.h"
 #include "server/client/client_eviction.h"
 #include "server/execute/stored_items.h"
-#include "server/features/backup/backups.h"
-#include "server/features/moment/moments.h"
-#include "server/features/tags/tag_work.h"
 #include "server/peers/node_driver.h"
 #include "storage/mutation.h"
 
@@ -22,7 +19,8 @@ constexpr int64_t kInspectionPeriodUs = 100'000;
 
 }  // namespace
 
-Server::Server(ServerOptions options, cluster::Replica replica, Now now)
+Server::Server(ServerOptions options, cluster::Replica replica, FeatureBuilder build_features,
+               Now now)
     : options_(std::move(options)),
       replica_(std::move(replica)),
       telemetry_(options_.config, options_.stopwatch_us, now),
@@ -37,11 +35,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       lifecycle_(member_, cluster_calls_, clients_),
       pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
       space_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
-      subscribers_(options_.config, member_, clients_, cluster_calls_),
-      agreement_(options_.config, member_),
-      option_changes_(options_.config, replica_, member_, access_, tls_, space_, agreement_),
-      shared_options_(options_.config, member_, option_changes_),
-      key_news_(options_.config, member_, clients_, subscribers_, replica_.feed()),
+      subscribers_(options_.config, member_, clients_, space_, cluster_calls_),
       traces_(options_.config, member_, subscribers_, clients_.monitors(), telemetry_),
       invoker_(parts_, executor_),
       blocks_(PartsOfBlocks(), replica_, executor_),
@@ -53,41 +47,12 @@ Server::Server(ServerOptions options, cluster::Replica replica, Now now)
       scripts_(options_.config, blocks_, functions_, replica_, member_, clients_, telemetry_,
                traces_, cluster_calls_, spanning_.get()),
       transactions_(options_.config, clients_, telemetry_, invoker_, scripts_, cluster_calls_),
-      dispatcher_(parts_, invoker_),
+      dispatcher_(parts_, invoker_, turn_),
       upkeep_(options_.config, replica_, member_, clients_, *calls_, space_, pauses_, telemetry_,
               now),
-      moments_(std::make_unique<Moments>(member_, replica_, cluster_calls_, options_.seed)),
-      transfers_{
-          .dialer = {},
-          .own_links = OwnLinks(*this),
-          .importer = {transfers_.dialer, options_.config, replica_, member_, clients_, lifecycle_},
-          .inspector = Inspector(clients_),
-          .exporter = {options_.config, moments_->post(), blocks_, clients_, options_.seed},
-          .replicas = {options_.config, replica_, member_, clients_, subscribers_, key_news_}},
-      backups_(
-          std::make_unique<Backups>(BackupParts{options_.config, member_, replica_.engine(),
-                                                *moments_, clients_, blocks_, access_, transfers_},
-                                    options_.seed, now)),
-      saves_(options_.config, replica_.engine(), member_, clients_, telemetry_.statistics(),
-             lifecycle_, transfers_.exporter, now),
-      sentinel_(options_.config, member_, clients_),
-      tags_(NewTagWork()),
-      oversight_{.agreement = agreement_,
-                 .space = space_,
-                 .pulse = {options_.config, replica_, telemetry_, member_},
-                 .reports = {options_.config, telemetry_, member_, clients_, option_changes_,
-                             shared_options_},
-                 .readiness = {member_, lifecycle_, upkeep_, now},
-                 .move_waits = {member_, clients_},
-                 .members = MemberWatch(member_),
-                 .log = ClusterLog(member_),
-                 .proposals = tags_ == nullptr ? nullptr : &tags_->proposals()},
-      parts_{options_,     options_.config, replica_,       telemetry_,      clients_,
-             member_,      access_,         tls_,           lifecycle_,      pauses_,
-             space_,       *calls_,         cluster_calls_, blocks_,         functions_,
-             scripts_,     transactions_,   upkeep_,        saves_,          transfers_,
-             subscribers_, shared_options_, sentinel_,      option_changes_, oversight_,
-             *backups_} {
+      turn_(NewTurnParts()),
+      features_(build_features(*this, PartsOfCore(), turn_, now)),
+      parts_{PartsOfCore(), features_->parts()} {
   executor_.TellEvents(clients_.notifications());
   ConfigurePages(options_.config, replica_);
 }
@@ -101,12 +66,25 @@ std::unique_ptr<Calls> Server::NewCalls() {
   return std::make_unique<LocalCalls>(replica_, executor_, clients_, telemetry_, options_.seed);
 }
 
-std::unique_ptr<TagWork> Server::NewTagWork() {
-  if (member_.driver() == nullptr) return nullptr;
-  const TagWork::Parts parts{options_.config,    member_,
-                             replica_,           *cluster_calls_,
-                             spanning_->calls(), spanning_->samples()};
-  return std::make_unique<TagWork>(parts, options_.seed);
+CoreParts Server::PartsOfCore() {
+  return {options_, options_.config, replica_,       telemetry_,   clients_,
+          member_,  access_,         tls_,           lifecycle_,   pauses_,
+          space_,   *calls_,         cluster_calls_, blocks_,      functions_,
+          scripts_, transactions_,   upkeep_,        subscribers_, spanning_.get()};
+}
+
+TurnParts Server::NewTurnParts() {
+  TurnParts turn;
+  turn.Add(access_, pauses_, space_, functions_);
+  if (!member_.has_peers()) return turn;
+  turn.Add(subscribers_, traces_, scripts_.long_scripts(), *spanning_);
+  turn.Claim<cluster::TellUsers>(access_);
+  turn.Claim<cluster::TellAudience, cluster::AudienceKnown, cluster::Published>(subscribers_);
+  turn.Claim<cluster::TellAudience, cluster::Monitored, cluster::SlowCall>(traces_);
+  turn.Claim<cluster::TellLibrary>(functions_);
+  turn.Claim<cluster::AskScript, cluster::TellScript, cluster::ForgetScripts>(scripts_);
+  turn.Claim<cluster::LongScript, cluster::KillScript>(scripts_.long_scripts());
+  return turn;
 }
 
 BlockSession::Parts Server::PartsOfBlocks() {
@@ -160,32 +138,15 @@ void Server::PeerUp(cluster::NodeId peer, Now now) {
   if (!member_.has_peers()) return;
   member_.PeerUp(peer, now);
   cluster_calls_->PeerUp(now);
-  functions_.PeerUp(peer);
-  access_.PeerUp(peer);
-  scripts_.long_scripts().PeerUp(peer);
-  shared_options_.PeerUp(peer);
-  subscribers_.PeerUp(peer);
-  oversight_.PeerUp(peer);
-  sentinel_.PeerUp(peer);
-  backups_->office.PeerUp(peer);
-  key_news_.OnLink();
+  turn_.PeerUp(peer, now);
   member_.AfterPeerUp(now);
 }
 
 void Server::PeerDown(cluster::NodeId peer, Now now) {
   if (!member_.has_peers()) return;
-  access_.PeerDown(peer, now);
   member_.PeerDown(peer, now);
   cluster_calls_->PeerDown(peer, now);
-  spanning_->branches().PeerDown(peer);
-  subscribers_.PeerDown(peer, now);
-  oversight_.PeerDown(peer);
-  moments_->post().PeerDown(peer);
-  scripts_.long_scripts().PeerDown(peer);
-  key_news_.OnLink();
-  traces_.FollowSubscribers();
-  // At once: ioredis gives up for good if it hears of a new primary while it connects again.
-  sentinel_.Inspect(now);
+  turn_.PeerDown(peer, now);
 }
 
 // The replies that follow from it are taken at the end of the turn, for all messages at once.
@@ -193,36 +154,7 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
   if (!member_.has_peers() || !member_.OnMessage(peer, message, now)) return;
   upkeep_.NoteInput(now);
   cluster_calls_->OnMessage(peer, message, now);
-  scripts_.OnMessage(peer, message, now);
-  if (const auto* const users = std::get_if<cluster::TellUsers>(&message)) {
-    access_.On(peer, *users, now);
-  } else if (const auto* const published = std::get_if<cluster::Published>(&message)) {
-    clients_.Publish(published->shard ? PubSub::Kind::kShard : PubSub::Kind::kChannel,
-                     published->channel, published->message);
-  } else if (const auto* const subscribers = std::get_if<cluster::TellAudience>(&message)) {
-    subscribers_.On(peer, *subscribers);
-    traces_.FollowSubscribers();
-  } else if (const auto* const known = std::get_if<cluster::AudienceKnown>(&message)) {
-    subscribers_.On(peer, *known, now);
-  } else if (const auto* const monitored = std::get_if<cluster::Monitored>(&message)) {
-    traces_.On(*monitored);
-  } else if (const auto* const slow_call = std::get_if<cluster::SlowCall>(&message)) {
-    traces_.On(*slow_call, now);
-  } else if (const auto* const changed = std::get_if<cluster::KeysChanged>(&message)) {
-    key_news_.On(*changed);
-    transfers_.replicas.On(*changed);
-  } else if (const auto* const option = std::get_if<cluster::TellOption>(&message)) {
-    shared_options_.On(*option, now);
-  } else if (const auto* const talk = std::get_if<cluster::ReportTalk>(&message)) {
-    std::optional<Talk> told = DecodeTalk(talk->bytes);
-    if (const auto* const port = told ? std::get_if<SentinelPort>(&*told) : nullptr)
-      return sentinel_.LearnPort(peer, static_cast<uint16_t>(port->port));
-    if (told) oversight_.OnTalk(peer, *std::move(told), now);
-  } else if (const auto* const moment = std::get_if<cluster::MomentTalk>(&message)) {
-    moments_->post().Receive(peer, moment->bytes);
-  } else if (tags_ != nullptr) {
-    tags_->OnMessage(peer, message);
-  }
+  turn_.On(peer, message, now);
 }
 
 size_t Server::PrefetchForPeers(std::string_view frames) {
@@ -259,12 +191,9 @@ std::string Server::TakePeerOutput(cluster::NodeId peer) {
 
 void Server::Tick(Now now) {
   upkeep_.TickEngine(now);
-  transfers_.Tick(now);
-  if (now.monotonic_us >= backups_->due_us) backups_->Work(now);
-  pauses_.Tick(now);
+  turn_.Tick(now);
   member_.Tick(now);
   calls_->Tick(now);
-  subscribers_.Tick(now);
   upkeep_.WorkOnPages(blocks_.paused(), now);
   AdvanceCalls(now);
   if (blocks_.paused()) {
@@ -277,21 +206,15 @@ void Server::Tick(Now now) {
   if (now.monotonic_us < next_inspection_us_) return;
   next_inspection_us_ = cluster::NextBeat(now.monotonic_us, kInspectionPeriodUs);
   telemetry_.SampleRates(now);
-  access_.LimitStrangers(now);
   clients_.Inspect(now);
   EvictLargestClients(options_.config, clients_, telemetry_.statistics());
-  key_news_.Inspect(now);
-  sentinel_.Inspect(now);
-  oversight_.Inspect(now);
-  saves_.Inspect();
+  turn_.Inspect(now);
 }
 
 int64_t Server::NextDeadline() const {
   if (blocks_.paused()) return 0;
-  return std::min({next_inspection_us_, upkeep_.NextDeadline(), transfers_.NextDeadline(),
-                   member_.NextDeadline(), calls_->NextDeadline(), subscribers_.NextDeadline(),
-                   pauses_.NextDeadline(), moments_->NextDeadline(), backups_->due_us,
-                   spanning_ == nullptr ? INT64_MAX : spanning_->NextDeadline(),
+  return std::min({next_inspection_us_, upkeep_.NextDeadline(), turn_.NextDeadline(),
+                   member_.NextDeadline(), calls_->NextDeadline(),
                    pauses_.is_stalled() ? INT64_MAX : clients_.NextDeadline()});
 }
 
@@ -299,28 +222,17 @@ int64_t Server::NextDeadline() const {
 
 void Server::EndTurn(Now now) {
   AdvanceCalls(now);
-  if (member_.tagging().change) tags_->Work(now);
-  moments_->BeforeCommit(now);
+  turn_.BeforeCommit(now);
   const auto committed = Commit(now);
-  moments_->AfterCommit(committed ? nullptr : &committed.error(), blocks_.paused(), now);
+  const storage::Error* const failure = committed ? nullptr : &committed.error();
+  turn_.AfterCommit(failure, now);
   member_.Committed(committed.has_value(), committed && committed->was_synced, now);
-  option_changes_.FollowCopies();
-  key_news_.Committed(committed.has_value());
-  transfers_.replicas.ReadFeed();
+  turn_.AfterCopies(failure, now);
   calls_->Committed(committed.has_value(), now);
   AdvanceCalls(now);
-  saves_.EndTurn(committed ? nullptr : &committed.error(), now);
   lifecycle_.Drain(blocks_.paused(), now);
-  space_.EndTurn(now);
   upkeep_.WatchWritesWait(now);
-  if (const bool has_replies = clients_.EndTurn(now); moments_->post().TakeNews() || has_replies) {
-    transfers_.Wake();
-    backups_->Wake();
-  }
-  if (member_.has_peers()) subscribers_.SetFull(space_.IsOutOfMemory());
-  subscribers_.EndTurn();
-  traces_.EndTurn();
-  scripts_.long_scripts().EndTurn();
+  turn_.EndTurn(clients_.EndTurn(now), now);
 }
 
 // A failed write loses the changes of this turn, so the replies before them stand. After a failed
@@ -331,17 +243,14 @@ storage::Result<cluster::Replica::Committed> Server::Commit(Now now) {
   const bool had_changes = member_.HasUncommitted();
   const int64_t began_us = telemetry_.stopwatch()();
   upkeep_.NoteWorkDone(began_us);
-  access_.Stage();
   replica_.foreign().KeepBorrowed(blocks_.paused());
   auto committed = replica_.Commit();
   executor_.OnCommit();
   if (committed) {
-    access_.Committed();
     if (had_changes) upkeep_.NoteCommit(telemetry_.stopwatch()() - began_us, now);
   } else {
     const storage::Error& error = committed.error();
     upkeep_.NoteFailedCommit(error, now);
-    functions_.OnCommitFailed();
     if (!IsPlanted(Mutation::kAnswersFailedCommits)) {
       clients_.FailReplies(
           "MISCONF the data directory failed and nothing of this command was kept: " +

@@ -27,14 +27,8 @@
 #include "server/client/telemetry.h"
 #include "server/core/dispatcher.h"
 #include "server/core/server_options.h"
+#include "server/core/turn_parts.h"
 #include "server/core/upkeep.h"
-#include "server/features/key_news/key_news.h"
-#include "server/features/options/option_changes.h"
-#include "server/features/options/shared_options.h"
-#include "server/features/oversight/oversight.h"
-#include "server/features/sentinel/sentinel.h"
-#include "server/features/transfer/saves.h"
-#include "server/features/transfer/transfers.h"
 #include "server/invoke/access_control.h"
 #include "server/invoke/invoker.h"
 #include "server/invoke/lifecycle.h"
@@ -49,12 +43,24 @@
 
 namespace cartwheel::server {
 
-class Moments;
-class TagWork;
+class Server;
+
+// All that a Server has beyond its core. The core knows no feature: they take part in its turns as
+// TurnParts, and handlers find them among the Parts.
+class Features {
+ public:
+  virtual ~Features() = default;
+  virtual FeatureParts parts() = 0;
+};
+
+// Builds the features on the core's parts, and adds them to `turn`. `server` takes no input yet.
+using FeatureBuilder = std::unique_ptr<Features> (*)(Server& server, const CoreParts& core,
+                                                     TurnParts& turn, Now now);
 
 class Server {
  public:
-  Server(ServerOptions options, cluster::Replica replica, Now now);
+  // Every program passes BuildFeatures (features/build_features.h).
+  Server(ServerOptions options, cluster::Replica replica, FeatureBuilder build_features, Now now);
   ~Server();
 
   const Parts& parts() const { return parts_; }
@@ -108,12 +114,14 @@ class Server {
 
  private:
   std::unique_ptr<Calls> NewCalls();
-  std::unique_ptr<TagWork> NewTagWork();
+  CoreParts PartsOfCore();
+  TurnParts NewTurnParts();
   BlockSession::Parts PartsOfBlocks();
   void AdvanceCalls(Now now);
   storage::Result<cluster::Replica::Committed> Commit(Now now);
 
-  // A part refers only to those before it. Invoker and Dispatcher reach all through parts_.
+  // A part refers only to those before it. Invoker and Dispatcher reach all through parts_,
+  // and turn_.
   ServerOptions options_;
   cluster::Replica replica_;
   ClusterKeys cluster_keys_;
@@ -129,10 +137,6 @@ class Server {
   Pauses pauses_;
   SpaceLimits space_;
   RemoteSubscribers subscribers_;
-  OptionAgreement agreement_;
-  OptionChanges option_changes_;
-  SharedOptions shared_options_;
-  KeyNews key_news_;
   Traces traces_;
   Invoker invoker_;
   BlockRunner blocks_;
@@ -142,13 +146,8 @@ class Server {
   Transactions transactions_;
   Dispatcher dispatcher_;
   Upkeep upkeep_;
-  std::unique_ptr<Moments> moments_;
-  Transfers transfers_;
-  std::unique_ptr<Backups> backups_;
-  Saves saves_;
-  Sentinel sentinel_;
-  std::unique_ptr<TagWork> tags_;  // if the members can change
-  Oversight oversight_;
+  TurnParts turn_;
+  std::unique_ptr<Features> features_;
   Parts parts_;
 
   int64_t next_inspection_us_ = 0;

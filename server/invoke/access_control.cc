@@ -161,7 +161,7 @@ void AccessControl::Log(const Session& session, Denial::Reason reason, std::stri
 }
 
 // The oldest go first. So idle strangers cannot keep out a client that knows its password.
-void AccessControl::LimitStrangers(Now now) {
+void AccessControl::Inspect(Now now) {
   int strangers = 0;
   for (const auto& [id, session] : clients_.all() | std::views::reverse) {
     if (!session->socket.shakes_hands && !session->must_authenticate())
@@ -245,7 +245,7 @@ void AccessControl::Announce(std::string_view records, cluster::NodeId but) {
   }
 }
 
-void AccessControl::PeerUp(cluster::NodeId peer) {
+void AccessControl::PeerUp(cluster::NodeId peer, Now /*now*/) {
   Tell(peer, register_->Encode(register_->Names()));
   if (!was_told_) awaited_.insert(peer);
 }
@@ -272,12 +272,12 @@ void AccessControl::On(cluster::NodeId peer, const cluster::TellUsers& told, Now
   }
 }
 
-void AccessControl::Stage() {
+void AccessControl::BeforeCommit(Now /*now*/) {
   if (register_) register_->Stage();
 }
 
-void AccessControl::Committed() {
-  if (register_) register_->Committed();
+void AccessControl::AfterCommit(const storage::Error* failure, Now /*now*/) {
+  if (register_ && failure == nullptr) register_->Committed();
 }
 
 }  // namespace cartwheel::server

@@ -14,11 +14,12 @@
 #include "server/acl/acl_log.h"
 #include "server/acl/cluster_users.h"
 #include "server/client/clients.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class AccessControl {
+class AccessControl final : public TurnPart {
  public:
   // Where a command runs. Redis words its refusal differently in each.
   enum class Place : uint8_t { kRequest, kExec, kScript };
@@ -42,7 +43,7 @@ class AccessControl {
   std::string WhyDenied(const Session& session, const Command& command, Args args, Place place,
                         Now now);
   // Closes clients that take too long to authenticate, or are too many.
-  void LimitStrangers(Now now);
+  void Inspect(Now now) override;
 
   void Set(const User& user, Now now);
   void Delete(const std::string& name, Now now);
@@ -52,13 +53,13 @@ class AccessControl {
   Users ForFiles() const;
   void NoteFiles(Users in_files);
 
-  void PeerUp(cluster::NodeId peer);
-  void PeerDown(cluster::NodeId peer, Now now);
+  void PeerUp(cluster::NodeId peer, Now now) override;
+  void PeerDown(cluster::NodeId peer, Now now) override;
   void On(cluster::NodeId peer, const cluster::TellUsers& told, Now now);
   // Since its start this node reaches others, but none has told it of the users yet.
   bool AwaitsUsers() const { return !awaited_.empty(); }
-  void Stage();
-  void Committed();
+  void BeforeCommit(Now now) override;
+  void AfterCommit(const storage::Error* failure, Now now) override;
 
  private:
   User DefaultOfRequirepass() const;

@@ -7,12 +7,13 @@
 #include "server/client/clients.h"
 #include "server/invoke/access_control.h"
 #include "server/invoke/lifecycle.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "storage/engine.h"
 
 namespace cartwheel::server {
 
-class Pauses {
+class Pauses final : public TurnPart {
  public:
   enum class Mode : uint8_t { kNone, kWrite, kAll };
 
@@ -38,8 +39,8 @@ class Pauses {
   bool is_stalled() const { return stalled_until_us_ != 0; }
   int64_t stalled_until_us() const { return stalled_until_us_; }
 
-  void Tick(Now now);
-  int64_t NextDeadline() const;
+  void Tick(Now now) override;
+  int64_t NextDeadline() const override;
 
  private:
   const storage::Engine& engine_;

@@ -15,10 +15,11 @@ constexpr size_t kAudienceMessageBytes = 256UL << 10;
 }  // namespace
 
 RemoteSubscribers::RemoteSubscribers(const Config& config, const Member& member, Clients& clients,
-                                     ClusterCalls* cluster)
+                                     const SpaceLimits& space, ClusterCalls* cluster)
     : config_(config),
       member_(member),
       clients_(clients),
+      space_(space),
       cluster_(cluster),
       told_slow_us_(config.slowlog_log_slower_than) {
   if (cluster != nullptr) clients.pub_sub().TrackChanges();
@@ -130,7 +131,7 @@ bool RemoteSubscribers::IsFull(cluster::NodeId peer) const {
 
 // ---- what the peers tell
 
-void RemoteSubscribers::PeerUp(cluster::NodeId peer) {
+void RemoteSubscribers::PeerUp(cluster::NodeId peer, Now /*now*/) {
   if (!links().health().IsLinked(peer)) return;
   peers_.insert_or_assign(peer, Peer{.known_round = round_});
   std::vector<cluster::TellAudience::Count> counts;
@@ -147,7 +148,7 @@ void RemoteSubscribers::PeerDown(cluster::NodeId peer, Now now) {
   EndWaits(now);
 }
 
-void RemoteSubscribers::On(cluster::NodeId from, const cluster::TellAudience& told) {
+void RemoteSubscribers::On(cluster::NodeId from, const cluster::TellAudience& told, Now /*now*/) {
   const auto found = peers_.find(from);
   if (found == peers_.end()) return;
   Peer& peer = found->second;
@@ -170,16 +171,23 @@ void RemoteSubscribers::On(cluster::NodeId from, const cluster::AudienceKnown& k
   EndWaits(now);
 }
 
+void RemoteSubscribers::On(cluster::NodeId /*from*/, const cluster::Published& published,
+                           Now /*now*/) {
+  clients_.Publish(published.shard ? Kind::kShard : Kind::kChannel, published.channel,
+                   published.message);
+}
+
 // ---- telling the peers
 
 bool RemoteSubscribers::HasNews() const {
-  return cluster_ != nullptr && (wants_round_ || clients_.pub_sub().has_changes() ||
-                                 told_monitors_ != clients_.monitors().wants_other_nodes() ||
-                                 told_tracks_ != follows_keys() || told_full_ != is_full_ ||
-                                 told_slow_us_ != config_.slowlog_log_slower_than);
+  return cluster_ != nullptr &&
+         (wants_round_ || clients_.pub_sub().has_changes() ||
+          told_monitors_ != clients_.monitors().wants_other_nodes() ||
+          told_tracks_ != follows_keys() || told_full_ != space_.IsOutOfMemory() ||
+          told_slow_us_ != config_.slowlog_log_slower_than);
 }
 
-void RemoteSubscribers::EndTurn() {
+void RemoteSubscribers::EndTurn(bool /*has_own_replies*/, Now /*now*/) {
   if (!HasNews()) return;
   const PubSub::Changes changes = clients_.pub_sub().TakeChanges();
   std::vector<cluster::TellAudience::Count> counts;
@@ -189,7 +197,7 @@ void RemoteSubscribers::EndTurn() {
   }
   told_monitors_ = clients_.monitors().wants_other_nodes();
   told_tracks_ = follows_keys();
-  told_full_ = is_full_;
+  told_full_ = space_.IsOutOfMemory();
   told_slow_us_ = config_.slowlog_log_slower_than;
   const uint64_t round = std::exchange(wants_round_, false) ? ++round_ : 0;
   for (const auto& [id, peer] : peers_) Tell(id, counts, round);

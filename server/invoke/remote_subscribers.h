@@ -20,11 +20,13 @@
 #include "server/client/clients.h"
 #include "server/client/subscriber_counts.h"
 #include "server/config/config.h"
+#include "server/invoke/space_limits.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class RemoteSubscribers {
+class RemoteSubscribers final : public TurnPart {
  public:
   using Kind = PubSub::Kind;
 
@@ -33,7 +35,7 @@ class RemoteSubscribers {
 
   // All arguments must outlive this object. `cluster` is nullptr on a node without peers.
   RemoteSubscribers(const Config& config, const Member& member, Clients& clients,
-                    ClusterCalls* cluster);
+                    const SpaceLimits& space, ClusterCalls* cluster);
 
   // ---- for commands
 
@@ -65,20 +67,20 @@ class RemoteSubscribers {
 
   // ---- for scripts
 
-  // Whether this node, or the peer, is out of memory.
-  void SetFull(bool is_full) { is_full_ = is_full; }
+  // Whether the peer is out of memory.
   bool IsFull(cluster::NodeId peer) const;
 
   // ---- inputs
 
-  void PeerUp(cluster::NodeId peer);
-  void PeerDown(cluster::NodeId peer, Now now);
-  void On(cluster::NodeId from, const cluster::TellAudience& told);
+  void PeerUp(cluster::NodeId peer, Now now) override;
+  void PeerDown(cluster::NodeId peer, Now now) override;
+  void On(cluster::NodeId from, const cluster::TellAudience& told, Now now);
   void On(cluster::NodeId from, const cluster::AudienceKnown& known, Now now);
-  void Tick(Now now) { EndWaits(now); }
-  int64_t NextDeadline() const;
+  void On(cluster::NodeId from, const cluster::Published& published, Now now);
+  void Tick(Now now) override { EndWaits(now); }
+  int64_t NextDeadline() const override;
   // Tells the peers what has changed in this turn.
-  void EndTurn();
+  void EndTurn(bool has_own_replies, Now now) override;
 
  private:
   using Counts = std::span<const cluster::TellAudience::Count>;
@@ -111,11 +113,11 @@ class RemoteSubscribers {
   const Config& config_;
   const Member& member_;
   Clients& clients_;
+  const SpaceLimits& space_;
   ClusterCalls* cluster_;
   std::map<cluster::NodeId, Peer> peers_;
   bool has_tracking_peers_ = false;
   bool has_replicas_ = false;
-  bool is_full_ = false;
 
   // What the peers have been told.
   SubscriberCounts told_counts_;

@@ -175,7 +175,7 @@ void SpaceLimits::TakeOptions() {
 
 // Updates the eviction budget and volume_share_ after the turn's commit. With peers, also tells
 // SharedEviction how many bytes this node needs to have evicted.
-void SpaceLimits::EndTurn(Now now) {
+void SpaceLimits::EndTurn(bool /*has_own_replies*/, Now now) {
   evictions_left_ = kEvictionsPerTurn;
   if (!evicts()) return;  // engine().usage() is costly, so skip it if nothing is evicted
   const storage::Usage usage = replica_.engine().usage();

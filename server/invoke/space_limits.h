@@ -21,6 +21,7 @@
 #include "server/config/config.h"
 #include "server/invoke/eviction_target.h"
 #include "server/invoke/pauses.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "server/stats/statistics.h"
 
@@ -29,7 +30,7 @@ namespace cartwheel::server {
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
 
-class SpaceLimits {
+class SpaceLimits final : public TurnPart {
  public:
   // All references must outlive this object. `seed` is for choosing the keys to evict.
   SpaceLimits(const Config& config, cluster::Replica& replica, Member& member, const Pauses& pauses,
@@ -49,7 +50,7 @@ class SpaceLimits {
 
   // Evicts in the background, ten times a second. Returns true if it should run again sooner.
   bool Tend(Now now);
-  void EndTurn(Now now);
+  void EndTurn(bool has_own_replies, Now now) override;
   // On a node with peers: how many bytes this node needs to have evicted; 0 or less if none.
   int64_t needed() const { return room_needed_; }
 

@@ -33,7 +33,7 @@ void Traces::EndBlock(bool runs_again, Now now) {
   }
 }
 
-void Traces::On(const cluster::SlowCall& message, Now now) {
+void Traces::On(cluster::NodeId /*from*/, const cluster::SlowCall& message, Now now) {
   telemetry_.LogSlowCall(
       {.took_us = message.took_us, .args = {message.arguments.begin(), message.arguments.end()}},
       now);

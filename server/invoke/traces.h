@@ -14,11 +14,12 @@
 #include "server/client/telemetry.h"
 #include "server/config/config.h"
 #include "server/invoke/remote_subscribers.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class Traces {
+class Traces final : public TurnPart {
  public:
   // A peer misses the lines for its monitors that would take its unsent bytes beyond this. It is a
   // quarter of the backlog at which a peer counts as overloaded, so a monitor never causes that.
@@ -38,13 +39,20 @@ class Traces {
   void BeginBlock(cluster::NodeId gateway);
   void EndBlock(bool runs_again, Now now);
 
-  // Call when the RemoteSubscribers may have other peers with monitors than before.
-  void FollowSubscribers();
-  void On(const cluster::Monitored& message) { monitors_.ShowOfOtherNode(message.line); }
-  void On(const cluster::SlowCall& message, Now now);
-  void EndTurn() { relayed_in_turn_ = 0; }
+  // The RemoteSubscribers have to get these two inputs first.
+  void PeerDown(cluster::NodeId /*peer*/, Now /*now*/) override { FollowSubscribers(); }
+  void On(cluster::NodeId /*from*/, const cluster::TellAudience& /*told*/, Now /*now*/) {
+    FollowSubscribers();
+  }
+
+  void On(cluster::NodeId /*from*/, const cluster::Monitored& message, Now /*now*/) {
+    monitors_.ShowOfOtherNode(message.line);
+  }
+  void On(cluster::NodeId from, const cluster::SlowCall& message, Now now);
+  void EndTurn(bool /*has_own_replies*/, Now /*now*/) override { relayed_in_turn_ = 0; }
 
  private:
+  void FollowSubscribers();
   void Relay(std::string_view line);
 
   const Config& config_;

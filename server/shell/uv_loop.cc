@@ -5,6 +5,7 @@
 #include <ctime>
 #include <utility>
 
+#include "server/features/options/option_changes.h"
 #include "server/shell/uv_clock.h"
 #include "server/shell/uv_connection.h"
 #include "server/shell/uv_peers.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/features/transfer/source_link.h"
+#include "server/features/transfer/transfers.h"
 #include "server/shell/uv_loop.h"
 
 namespace cartwheel::server {

@@ -1,5 +1,6 @@
 #include "server/shell/uv_sources.h"
 
+#include "server/features/transfer/transfers.h"
 #include "server/shell/uv_loop.h"
 
 namespace cartwheel::server {

@@ -21,7 +21,6 @@ struct Oversight;
 struct ServerOptions;
 struct Transfers;
 class AccessControl;
-class RemoteSubscribers;
 class BlockRunner;
 class Calls;
 class Clients;
@@ -30,18 +29,21 @@ class Lifecycle;
 class Member;
 class OptionChanges;
 class Pauses;
-class SpaceLimits;
+class RemoteSubscribers;
 class Saves;
 class Scripts;
 class Sentinel;
 class SharedFunctions;
 class SharedOptions;
+class SpaceLimits;
+class SpanningBlocks;
 class Telemetry;
 class TlsContext;
 class Transactions;
 class Upkeep;
 
-struct Parts {
+// The parts that the Server has itself.
+struct CoreParts {
   const ServerOptions& options;
   Config& config;
   cluster::Replica& replica;
@@ -60,15 +62,22 @@ struct Parts {
   Scripts& scripts;
   Transactions& transactions;
   Upkeep& upkeep;
-  Saves& saves;
-  Transfers& transfers;
   RemoteSubscribers& subscribers;
-  SharedOptions& shared_options;
-  Sentinel& sentinel;
-  OptionChanges& option_changes;
-  Oversight& oversight;
-  Backups& backups;
+  SpanningBlocks* spanning;  // nullptr on a node without peers
+};
 
+// The parts of features/.
+struct FeatureParts {
+  SharedOptions& shared_options;
+  OptionChanges& option_changes;
+  Sentinel& sentinel;
+  Transfers& transfers;
+  Saves& saves;
+  Backups& backups;
+  Oversight& oversight;
+};
+
+struct Parts : CoreParts, FeatureParts {
   // Returns the part that a parameter of this type asks for.
   template <typename Parameter>
   Parameter Get() const {

@@ -22,6 +22,7 @@
 #include <gtest/gtest.h>
 
 #include "server/core/server.h"
+#include "server/features/build_features.h"
 #include "storage/memory_engine.h"
 #include "tests/doubles/reply.h"
 #include "tests/doubles/reply_reader.h"
@@ -58,7 +59,7 @@ class ServerTester {
                 {.actor_seed =
                      cluster ? static_cast<uint64_t>(cluster->self) ^ cluster->boot_nonce << 32 : 0,
                  .ownership = cluster ? OwnershipOf(*cluster) : cluster::Ownership{}})),
-            now_) {
+            BuildFeatures, now_) {
     command_takes_us = 0;
   }
 

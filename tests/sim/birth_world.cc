@@ -12,6 +12,7 @@
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
 #include "server/core/server.h"
+#include "server/features/build_features.h"
 #include "server/peers/cluster_options.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
@@ -212,8 +213,8 @@ class BirthWorld {
                                   .members = std::move(membership_options),
                                   .stopwatch_us = Standstill,
                                   .identity = cluster::DeriveIdentity("the cluster's secret")};
-    place.server =
-        std::make_unique<server::Server>(std::move(options), *std::move(store), NowOf(at));
+    place.server = std::make_unique<server::Server>(std::move(options), *std::move(store),
+                                                    server::BuildFeatures, NowOf(at));
     place.client = &place.server->Connect(
         {.address = "10.0.0.1:1", .local_address = "10.0.0.2:6379"}, NowOf(at));
     place.asked.reset();

@@ -5,6 +5,7 @@
 #include "cluster/replica/team_store.h"
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
+#include "server/features/build_features.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
 #include "storage/check.h"
@@ -86,7 +87,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                                 .stopwatch_us = Stopwatch,
                                 .identity = cluster::DeriveIdentity("the cluster's secret")};
   server_ = std::make_unique<server::Server>(std::move(options), *std::move(store),
-                                             machine_.clock().At(now_us));
+                                             server::BuildFeatures, machine_.clock().At(now_us));
   if (options_.checks_feed)
     feed_checker_.emplace(server_->parts().replica, machine_.clock().At(now_us).unix_ms());
   return std::nullopt;

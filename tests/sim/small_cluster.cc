@@ -5,6 +5,7 @@
 #include "cluster/base/rendezvous.h"
 #include "cluster/ring/moves.h"
 #include "cluster/wire/message_codec.h"
+#include "server/features/build_features.h"
 #include "storage/memory_engine.h"
 #include "tests/sim/node.h"
 #include "tests/sim/workload.h"
@@ -70,8 +71,8 @@ void SmallCluster::Restart(size_t at, bool loses_disk) {
   auto store = cluster::Replica::Open(
       *member.engine,
       {.actor_seed = cluster::NextRandom(random_state_), .ownership = OwnershipOf(members)});
-  member.server =
-      std::make_unique<server::Server>(std::move(options), *std::move(store), NowAt(at));
+  member.server = std::make_unique<server::Server>(std::move(options), *std::move(store),
+                                                   server::BuildFeatures, NowAt(at));
   EndTurn(at);
 }
 

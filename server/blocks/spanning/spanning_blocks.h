@@ -11,10 +11,11 @@
 #include "server/blocks/spanning/branches.h"
 #include "server/blocks/spanning/recovery.h"
 #include "server/blocks/spanning/spanning_block.h"
+#include "server/invoke/turn_part.h"
 
 namespace cartwheel::server {
 
-class SpanningBlocks {
+class SpanningBlocks final : public TurnPart {
  public:
   // Everything that the arguments refer to must outlive this object.
   SpanningBlocks(const BlockSession::Parts& parts, cluster::Replica& replica, Executor& executor,
@@ -22,7 +23,8 @@ class SpanningBlocks {
 
   // Lets all blocks go on as far as they can. Returns false if there was nothing to do.
   bool Work(Now now);
-  int64_t NextDeadline() const;
+  int64_t NextDeadline() const override;
+  void PeerDown(cluster::NodeId peer, Now /*now*/) override { branches_.PeerDown(peer); }
   Branches& branches() { return branches_; }
   StepCalls& calls() { return calls_; }
   BlockSamples& samples() { return samples_; }

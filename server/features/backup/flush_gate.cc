@@ -19,7 +19,7 @@ bool FlushesKeys(const Session& session, const Command& command) {
 
 }  // namespace
 
-bool FlushGate::HoldIfFlush(Session& session, const Command& command, Now now) {
+bool FlushGate::HoldIfNeeded(Session& session, const Command& command, Now now) {
   constexpr int64_t kPatienceUs = 2'000'000;
   if (!FlushesKeys(session, command) || IsOfRestore(session)) return false;
   BackupQuestion& question = questions_

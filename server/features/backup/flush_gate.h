@@ -6,10 +6,11 @@
 #include "server/features/backup/backup_office.h"
 #include "server/features/backup/backup_question.h"
 #include "server/features/backup/backup_tasks.h"
+#include "server/invoke/turn_part.h"
 
 namespace cartwheel::server {
 
-class FlushGate {
+class FlushGate final : public TurnPart {
  public:
   // All arguments must outlive this object.
   FlushGate(const BackupParts& parts, BackupOffice& office, const BackupTasks& tasks)
@@ -17,7 +18,7 @@ class FlushGate {
 
   // Returns true, and holds the client, if its command flushes keys and the moment is not taken
   // yet.
-  bool HoldIfFlush(Session& session, const Command& command, Now now);
+  bool HoldIfNeeded(Session& session, const Command& command, Now now) override;
   // Call when a flush begins, also in a script, which nothing can hold.
   void NoteFlush(const Session& session, Now now);
   // Call when there is mail, and ten times a second.

@@ -19,9 +19,9 @@ uint64_t LatestEpochOf(const cluster::Ring& ring) {
 
 }  // namespace
 
-void KeyNews::Committed(bool committed) {
+void KeyNews::AfterCopies(const storage::Error* failure, Now /*now*/) {
   for (const Notice& notice : clients_.notifications().Take()) {
-    if (committed) Publish(notice);
+    if (failure == nullptr) Publish(notice);
   }
   PassFeedOn();
 }
@@ -66,7 +66,7 @@ void KeyNews::PassFeedOn() {
   }
 }
 
-void KeyNews::On(const cluster::KeysChanged& changed) {
+void KeyNews::On(cluster::NodeId /*from*/, const cluster::KeysChanged& changed, Now /*now*/) {
   if (changed.keys.empty()) {  // a flush
     ++gaps_;
     clients_.tracking().VoidAll();

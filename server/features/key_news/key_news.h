@@ -13,11 +13,12 @@
 #include "server/config/config.h"
 #include "server/features/key_news/owner_news.h"
 #include "server/invoke/remote_subscribers.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class KeyNews {
+class KeyNews final : public TurnPart {
  public:
   // While changes may pass this node by, its clients drop their caches so often.
   static constexpr int64_t kVoidEveryUs = 1'000'000;
@@ -31,13 +32,13 @@ class KeyNews {
         subscribers_(subscribers),
         feed_(feed) {}
 
-  // Call after the turn's copies were sent, so that no news reaches a node before its write.
-  void Committed(bool committed);
-  void On(const cluster::KeysChanged& changed);
-  // A link has come or gone, and changes may have been missed.
-  void OnLink() { NoteGap(); }
-  // Call ten times a second.
-  void Inspect(Now now);
+  // No news reaches a node before its write.
+  void AfterCopies(const storage::Error* failure, Now now) override;
+  void On(cluster::NodeId from, const cluster::KeysChanged& changed, Now now);
+  // Changes may be missed when a link comes or goes.
+  void PeerUp(cluster::NodeId /*peer*/, Now /*now*/) override { NoteGap(); }
+  void PeerDown(cluster::NodeId /*peer*/, Now /*now*/) override { NoteGap(); }
+  void Inspect(Now now) override;
   // Counts the times at which changes may have passed this node by.
   uint64_t gaps() const { return gaps_; }
 

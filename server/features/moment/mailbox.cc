@@ -18,7 +18,7 @@ void PostOffice::Deliver(cluster::NodeId from, MomentEnvelope envelope) {
   const auto found = mailboxes_.find(envelope.to_mailbox);
   if (found == mailboxes_.end()) return;
   found->second->push_back({{from, envelope.from_mailbox}, std::move(envelope.message)});
-  has_news_ = true;
+  ++delivered_;
 }
 
 void Mailbox::Send(MailAddress to, MomentMessage message) {

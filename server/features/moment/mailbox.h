@@ -39,8 +39,8 @@ class PostOffice {
   const Member& member() const { return member_; }
   void Receive(cluster::NodeId from, std::string_view bytes);
   void PeerDown(cluster::NodeId peer);
-  // Returns whether any mailbox has got a letter since the last call.
-  bool TakeNews() { return std::exchange(has_news_, false); }
+  // How many letters the mailboxes have got so far.
+  uint64_t delivered() const { return delivered_; }
 
  private:
   friend class Mailbox;
@@ -50,7 +50,7 @@ class PostOffice {
   const Member& member_;
   uint64_t next_mailbox_;
   std::map<uint64_t, std::vector<Letter>*> mailboxes_;
-  bool has_news_ = false;
+  uint64_t delivered_ = 0;
 };
 
 class Mailbox {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/coordinator/node.h"
+#include "server/blocks/block_runner.h"
 #include "server/calls/cluster_calls.h"
 #include "server/features/moment/piece_maker.h"
 #include "storage/mutation.h"
@@ -34,10 +35,11 @@ struct Moments::Share {
 };
 
 Moments::Moments(const Member& member, cluster::Replica& replica, ClusterCalls* calls,
-                 uint64_t seed)
+                 const BlockRunner& blocks, uint64_t seed)
     : member_(member),
       replica_(replica),
       calls_(calls),
+      blocks_(blocks),
       post_(member, seed / 2 + kMailboxOfBackups + 1) {}
 
 Moments::~Moments() {
@@ -128,7 +130,7 @@ Pieces Moments::Answer(cluster::NodeId from, const AskPieces& ask) {
 
 // ---- steps
 
-void Moments::Advance(const storage::Error* failure, bool has_paused_script, Now now) {
+void Moments::Advance(const storage::Error* failure, Now now) {
   constexpr int64_t kLookUs = 1'000;
   for (auto& [to, pieces] : std::exchange(answers_, {})) {
     if (failure != nullptr && failure->of_read)
@@ -144,7 +146,7 @@ void Moments::Advance(const storage::Error* failure, bool has_paused_script, Now
     } else if (share.holds_writes() && now.monotonic_us >= share.holds_until_us) {
       refusal = "could not hold its writes for long enough";
     } else if (failure == nullptr) {
-      refusal = TryStep(share, has_paused_script);
+      refusal = TryStep(share);
     }
     if (refusal) mailbox_.Send(at->first, StepAnswer{*refusal});
     if (share.state == Share::State::kOver || (refusal && !refusal->empty())) {
@@ -162,14 +164,14 @@ void Moments::Advance(const storage::Error* failure, bool has_paused_script, Now
 
 // Returns nullopt if no step has ended; otherwise why it has failed, or "". Without peers, a paused
 // script may have stored some of its changes.
-std::optional<std::string> Moments::TryStep(Share& share, bool has_paused_script) {
+std::optional<std::string> Moments::TryStep(Share& share) {
   using enum Share::State;
   if (share.state == kDrains && (calls_ == nullptr || IsDrained(share))) {
     share.state = kDrained;
     return "";
   }
   if (share.state != kFreezes ||
-      (calls_ == nullptr ? has_paused_script : !member_.node().quiet().Allows()))
+      (calls_ == nullptr ? blocks_.paused() : !member_.node().quiet().Allows()))
     return std::nullopt;
   if (calls_ != nullptr && !AreCoordinatorsHeld(share))
     return "has a coordinator that this node does not reach";

@@ -13,16 +13,19 @@
 #include "cluster/replica/record_watcher.h"
 #include "server/features/moment/change_journal.h"
 #include "server/features/moment/mailbox.h"
+#include "server/invoke/turn_part.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
 
+class BlockRunner;
 class ClusterCalls;
 
-class Moments final : cluster::RecordWatcher {
+class Moments final : public TurnPart, cluster::RecordWatcher {
  public:
   // All arguments must outlive this object. `calls` is nullptr on a node without peers.
-  Moments(const Member& member, cluster::Replica& replica, ClusterCalls* calls, uint64_t seed);
+  Moments(const Member& member, cluster::Replica& replica, ClusterCalls* calls,
+          const BlockRunner& blocks, uint64_t seed);
   ~Moments() override;
 
   PostOffice& post() { return post_; }
@@ -30,14 +33,17 @@ class Moments final : cluster::RecordWatcher {
   void ForgetBefore(int64_t base_ms);
   size_t size() const { return shares_.size(); }
 
-  void BeforeCommit(Now now) {
+  void On(cluster::NodeId from, const cluster::MomentTalk& talk, Now /*now*/) {
+    post_.Receive(from, talk.bytes);
+  }
+  void PeerDown(cluster::NodeId peer, Now /*now*/) override { post_.PeerDown(peer); }
+  void BeforeCommit(Now now) override {
     if (!mailbox_.empty()) ReadLetters(now);
   }
-  // Call before the store changes again. `failure` is nullptr if the commit has succeeded.
-  void AfterCommit(const storage::Error* failure, bool has_paused_script, Now now) {
-    if (!shares_.empty() || !answers_.empty()) Advance(failure, has_paused_script, now);
+  void AfterCommit(const storage::Error* failure, Now now) override {
+    if (!shares_.empty() || !answers_.empty()) Advance(failure, now);
   }
-  int64_t NextDeadline() const { return mailbox_.empty() ? due_us_ : 0; }
+  int64_t NextDeadline() const override { return mailbox_.empty() ? due_us_ : 0; }
 
  private:
   struct Share;
@@ -52,8 +58,8 @@ class Moments final : cluster::RecordWatcher {
   void ReadLetters(Now now);
   void On(MailAddress from, const MomentStep& step, Now now);
   Pieces Answer(cluster::NodeId from, const AskPieces& ask);
-  void Advance(const storage::Error* failure, bool has_paused_script, Now now);
-  std::optional<std::string> TryStep(Share& share, bool has_paused_script);
+  void Advance(const storage::Error* failure, Now now);
+  std::optional<std::string> TryStep(Share& share);
   bool IsDrained(Share& share);
   bool AreCoordinatorsHeld(const Share& share) const;
   void Freeze(Share& share);
@@ -64,6 +70,7 @@ class Moments final : cluster::RecordWatcher {
   const Member& member_;
   cluster::Replica& replica_;
   ClusterCalls* calls_;
+  const BlockRunner& blocks_;
   PostOffice post_;
   Mailbox mailbox_{post_, kMailboxOfMoments};
   ChangeJournal journal_;

@@ -65,6 +65,16 @@ ToldOptions OptionAgreement::Own() const {
   return own;
 }
 
+void OptionAgreement::PeerDown(cluster::NodeId peer, Now /*now*/) {
+  theirs_.erase(peer);
+  space_.SetPeerHasLfu(HasPeerWithLfu());
+}
+
+void OptionAgreement::On(cluster::NodeId peer, const ToldOptions& told) {
+  theirs_[peer] = told.values;
+  space_.SetPeerHasLfu(HasPeerWithLfu());
+}
+
 void OptionAgreement::TellIfChanged() {
   if (member_.links().empty()) return void(told_ = {});
   if (const ToldOptions before = std::exchange(told_, Own()); before == told_) return;

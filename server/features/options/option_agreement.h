@@ -8,36 +8,39 @@
 #include <vector>
 
 #include "server/config/config.h"
+#include "server/invoke/space_limits.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "server/stats/report_talk.h"
 
 namespace cartwheel::server {
 
-class OptionAgreement {
+class OptionAgreement final : public TurnPart {
  public:
   struct Difference {
     std::string option;
     std::map<cluster::NodeId, std::string> values;
   };
 
-  // Both arguments must outlive this object.
-  OptionAgreement(const Config& config, const Member& member) : config_(config), member_(member) {}
+  // All arguments must outlive this object.
+  OptionAgreement(const Config& config, const Member& member, SpaceLimits& space)
+      : config_(config), member_(member), space_(space) {}
 
   // Returns the differences among this node and the linked ones.
   std::vector<Difference> Differences() const;
-  // Whether a linked node has an LFU policy.
-  bool HasPeerWithLfu() const;
 
   void TellIfChanged();
-  void PeerUp(cluster::NodeId peer) const { member_.Tell(peer, EncodeTalk(Own())); }
-  void PeerDown(cluster::NodeId peer) { theirs_.erase(peer); }
-  void On(cluster::NodeId peer, const ToldOptions& told) { theirs_[peer] = told.values; }
+  void PeerUp(cluster::NodeId peer, Now /*now*/) override { member_.Tell(peer, EncodeTalk(Own())); }
+  void PeerDown(cluster::NodeId peer, Now now) override;
+  void On(cluster::NodeId peer, const ToldOptions& told);
 
  private:
   ToldOptions Own() const;
+  bool HasPeerWithLfu() const;
 
   const Config& config_;
   const Member& member_;
+  SpaceLimits& space_;
   ToldOptions told_;
   std::map<cluster::NodeId, OptionValues> theirs_;
 };

@@ -10,13 +10,14 @@
 #include "server/features/options/option_agreement.h"
 #include "server/invoke/access_control.h"
 #include "server/invoke/space_limits.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "server/text/args.h"
 #include "server/tls/tls_context.h"
 
 namespace cartwheel::server {
 
-class OptionChanges {
+class OptionChanges final : public TurnPart {
  public:
   using Result = std::expected<void, std::string>;  // the error is a reply
 
@@ -37,8 +38,8 @@ class OptionChanges {
   Result Rewrite();
   // For SIGHUP. Takes the certificates, and the secrets whose files have changed. The log tells.
   void ReadFilesAgain(Now now);
-  // Makes dyn-n the N that the cluster has. Is called at the end of each turn.
-  void FollowCopies() {
+  // Makes dyn-n the N that the cluster has.
+  void AfterCopies(const storage::Error* /*failure*/, Now /*now*/) override {
     if (member_.driver() != nullptr && member_.default_levels().n != config_.dyn_n) TakeCopies();
   }
 

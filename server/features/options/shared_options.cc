@@ -62,7 +62,7 @@ bool SharedOptions::NoteSet(Args names_and_values, Now now) {
   return has_told;
 }
 
-void SharedOptions::PeerUp(cluster::NodeId peer) const {
+void SharedOptions::PeerUp(cluster::NodeId peer, Now /*now*/) {
   for (const std::string_view name : kLasting) {
     if (const LatestValue& option = *options_.Find(name); option.time_ms != 0) Tell(peer, option);
   }
@@ -75,7 +75,7 @@ void SharedOptions::Tell(cluster::NodeId peer, const LatestValue& option) const 
 }
 
 // A later release may share more options, or know more values.
-void SharedOptions::On(const cluster::TellOption& told, Now now) {
+void SharedOptions::On(cluster::NodeId /*from*/, const cluster::TellOption& told, Now now) {
   const LatestValue option{std::string(told.name), told.time_ms, told.node};
   if (options_.Find(told.name) == nullptr || !options_.IsNews(option)) return;
   const std::string_view name_and_value[] = {told.name, told.value};

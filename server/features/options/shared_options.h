@@ -8,12 +8,13 @@
 #include "cluster/wire/client_news.h"
 #include "server/config/config.h"
 #include "server/features/options/option_changes.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "server/text/replicated_register.h"
 
 namespace cartwheel::server {
 
-class SharedOptions {
+class SharedOptions final : public TurnPart {
  public:
   // All arguments must outlive this object.
   SharedOptions(const Config& config, const Member& member, OptionChanges& changes);
@@ -21,8 +22,8 @@ class SharedOptions {
   // A client has set these options. Returns whether the peers are told of one.
   bool NoteSet(Args names_and_values, Now now);
 
-  void PeerUp(cluster::NodeId peer) const;
-  void On(const cluster::TellOption& told, Now now);
+  void PeerUp(cluster::NodeId peer, Now now) override;
+  void On(cluster::NodeId from, const cluster::TellOption& told, Now now);
 
  private:
   void Tell(cluster::NodeId peer, const LatestValue& option) const;

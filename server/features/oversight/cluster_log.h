@@ -6,17 +6,18 @@
 #include <cstdint>
 #include <set>
 
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class ClusterLog {
+class ClusterLog final : public TurnPart {
  public:
   // `member` must outlive this object.
   explicit ClusterLog(const Member& member) : member_(member) {}
 
   // Looks once a second.
-  void Inspect(Now now);
+  void Inspect(Now now) override;
 
  private:
   void LogCoordinator();

@@ -5,11 +5,12 @@
 #include <map>
 #include <optional>
 
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class MemberWatch {
+class MemberWatch final : public TurnPart {
  public:
   struct Seen {
     std::optional<int64_t> down_since_ms{};  // Unix time, and not before this node's start
@@ -20,7 +21,7 @@ class MemberWatch {
   explicit MemberWatch(const Member& member) : member_(member) {}
 
   Seen Of(cluster::NodeId node) const;
-  void Inspect(Now now);
+  void Inspect(Now now) override;
 
  private:
   const Member& member_;

@@ -6,18 +6,19 @@
 #include <vector>
 
 #include "server/core/own_client.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class MoveWaits {
+class MoveWaits final : public TurnPart {
  public:
   // Both arguments must outlive this object.
   MoveWaits(const Member& member, Clients& clients) : member_(member), clients_(clients) {}
 
   // `until_us` is a monotonic time.
   void Begin(Session& session, int64_t until_us, Now now);
-  void Inspect(Now now);
+  void Inspect(Now now) override;
 
  private:
   struct Wait {

@@ -1,8 +1,6 @@
 // The parts with which an operator sees and steers the cluster as one, from any node.
 #pragma once
 
-#include <string_view>
-
 #include "server/features/options/option_agreement.h"
 #include "server/features/oversight/cluster_log.h"
 #include "server/features/oversight/member_watch.h"
@@ -13,12 +11,12 @@
 
 namespace cartwheel::server {
 
-class SpaceLimits;
 class RuleProposals;
+class Sentinel;
 
 struct Oversight {
   OptionAgreement& agreement;
-  SpaceLimits& space;
+  Sentinel& sentinel;
   Pulse pulse;
   Reports reports;
   Readiness readiness;
@@ -27,12 +25,8 @@ struct Oversight {
   ClusterLog log;
   RuleProposals* proposals;  // nullptr unless the members can change
 
-  void PeerUp(cluster::NodeId peer);
-  void PeerDown(cluster::NodeId peer);
-  // Takes the bytes of a ReportTalk.
-  void OnTalk(cluster::NodeId peer, Talk talk, Now now);
-  // Is called ten times a second.
-  void Inspect(Now now);
+  // Hands the message to the part that it is for.
+  void On(cluster::NodeId peer, const cluster::ReportTalk& message, Now now);
 };
 
 }  // namespace cartwheel::server

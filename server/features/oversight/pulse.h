@@ -12,12 +12,13 @@
 
 #include "cluster/replica/replica.h"
 #include "server/client/telemetry.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "server/stats/report_talk.h"
 
 namespace cartwheel::server {
 
-class Pulse {
+class Pulse final : public TurnPart {
  public:
   static constexpr int64_t kPeriodUs = 5'000'000;
   static constexpr int64_t kKeptMs = 3'600'000;
@@ -42,7 +43,7 @@ class Pulse {
   // What all nodes have told with their latest samples, added up. Of a lag it has the longest.
   Troubles TroublesOfAll(Now now) const;
 
-  void Inspect(Now now);
+  void Inspect(Now now) override;
   void On(cluster::NodeId node, Troubles troubles) { troubles_[node] = std::move(troubles); }
   void On(cluster::NodeId node, const Sample& sample, Now now);
 

@@ -12,11 +12,12 @@
 
 #include "server/core/upkeep.h"
 #include "server/invoke/lifecycle.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class Readiness {
+class Readiness final : public TurnPart {
  public:
   // A node that has started waits so long for a member that it does not reach.
   static constexpr int64_t kPatienceUs = 60'000'000;
@@ -27,10 +28,10 @@ class Readiness {
   // Returns "" if the node is ready. The reason names no address, since anybody may ask.
   std::string_view WhyNot() const;
 
-  void PeerUp(cluster::NodeId peer) { to_tell_.insert(peer); }
-  void PeerDown(cluster::NodeId peer) { owe_nothing_.erase(peer); }
+  void PeerUp(cluster::NodeId peer, Now /*now*/) override { to_tell_.insert(peer); }
+  void PeerDown(cluster::NodeId peer, Now /*now*/) override { owe_nothing_.erase(peer); }
   void OwesNothing(cluster::NodeId peer) { owe_nothing_.insert(peer); }
-  void Inspect(Now now);
+  void Inspect(Now now) override;
 
  private:
   std::string_view WhyBehind(Now now) const;

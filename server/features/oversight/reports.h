@@ -13,11 +13,12 @@
 #include "server/core/own_client.h"
 #include "server/features/options/option_changes.h"
 #include "server/features/options/shared_options.h"
+#include "server/invoke/turn_part.h"
 #include "server/stats/report_talk.h"
 
 namespace cartwheel::server {
 
-class Reports {
+class Reports final : public TurnPart {
  public:
   static constexpr int64_t kPatienceUs = 3'000'000;
   static constexpr uint64_t kMostEntries = 100;  // of hot keys and of slow commands
@@ -45,7 +46,7 @@ class Reports {
 
   void On(cluster::NodeId peer, const ReportRequest& request, Now now);
   void On(cluster::NodeId peer, Report report, Now now);
-  void Inspect(Now now);
+  void Inspect(Now now) override;
 
  private:
   struct Round {

@@ -86,7 +86,7 @@ std::string Sentinel::Info(const Session& session) const {
 
 // ---- peers and failovers
 
-void Sentinel::PeerUp(cluster::NodeId peer) {
+void Sentinel::PeerUp(cluster::NodeId peer, Now /*now*/) {
   ports_.erase(peer);
   if (config_.sentinel_port != 0)
     member_.Tell(peer, EncodeTalk(SentinelPort{static_cast<uint64_t>(config_.sentinel_port)}));

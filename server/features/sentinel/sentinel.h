@@ -16,11 +16,12 @@
 
 #include "server/client/clients.h"
 #include "server/config/config.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 
 namespace cartwheel::server {
 
-class Sentinel {
+class Sentinel final : public TurnPart {
  public:
   // All arguments outlive it.
   Sentinel(const Config& config, const Member& member, Clients& clients)
@@ -37,11 +38,12 @@ class Sentinel {
   void NoteName(std::string_view name);
   std::string Info(const Session& session) const;
 
-  void PeerUp(cluster::NodeId peer);
+  void PeerUp(cluster::NodeId peer, Now now) override;
+  // ioredis gives up for good if it hears of a new primary while it connects again.
+  void PeerDown(cluster::NodeId /*peer*/, Now now) override { Inspect(now); }
   void LearnPort(cluster::NodeId peer, int port) { ports_[peer] = port; }
-  // Publishes the events of a failover if another node has become the primary. Call ten times a
-  // second.
-  void Inspect(Now now);
+  // Publishes the events of a failover if another node has become the primary.
+  void Inspect(Now now) override;
 
  private:
   std::optional<cluster::NodeId> ChoiceOfMajority() const;

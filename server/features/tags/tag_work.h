@@ -7,10 +7,11 @@
 
 #include "server/features/tags/retagger.h"
 #include "server/features/tags/rule_proposals.h"
+#include "server/invoke/turn_part.h"
 
 namespace cartwheel::server {
 
-class TagWork {
+class TagWork final : public TurnPart {
  public:
   struct Parts {
     const Config& config;
@@ -28,9 +29,18 @@ class TagWork {
         retagger_(parts.member, parts.steps, answers_, seed) {}
 
   RuleProposals& proposals() { return proposals_; }
-  void OnMessage(cluster::NodeId from, const cluster::Message& message);
-  // Call before each commit while the rules change.
-  void Work(Now now);
+  void On(cluster::NodeId from, const cluster::AskBatch& ask, Now /*now*/) {
+    answers_.On(from, ask);
+  }
+  void On(cluster::NodeId from, const cluster::TellBatch& answer, Now /*now*/) {
+    retagger_.On(from, answer);
+  }
+  void On(cluster::NodeId from, const cluster::ProposeRules& proposed, Now /*now*/) {
+    proposals_.On(from, proposed);
+  }
+  void PeerUp(cluster::NodeId peer, Now /*now*/) override { proposals_.PeerUp(peer); }
+  void Inspect(Now now) override { proposals_.Inspect(now.monotonic_us); }
+  void BeforeCommit(Now now) override;
 
  private:
   Member& member_;

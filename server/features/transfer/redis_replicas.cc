@@ -52,7 +52,7 @@ void RedisReplicas::ReadFeedForAll() {
   });
 }
 
-void RedisReplicas::On(const cluster::KeysChanged& changed) {
+void RedisReplicas::On(cluster::NodeId /*from*/, const cluster::KeysChanged& changed, Now /*now*/) {
   for (Replica& replica : all_) {
     for (const auto& key : changed.keys) replica.stream.Note({key.database, std::string(key.name)});
   }

@@ -13,10 +13,11 @@
 #include "server/features/transfer/exporter.h"
 #include "server/features/transfer/replica_stream.h"
 #include "server/invoke/remote_subscribers.h"
+#include "server/invoke/turn_part.h"
 
 namespace cartwheel::server {
 
-class RedisReplicas {
+class RedisReplicas final : public TurnPart {
  public:
   struct Replica {
     Replica(Dialer& dialer, KeyMirrors mirrors, const Session& session, Now now);
@@ -46,11 +47,10 @@ class RedisReplicas {
   std::string Add(Session& session, Exporter& exporter, Dialer& dialer, Now now);
   void Acknowledge(const Session& session, uint64_t offset, Now now);
 
-  // Call after each commit.
-  void ReadFeed() {
+  void AfterCopies(const storage::Error* /*failure*/, Now /*now*/) override {
     if (!all_.empty()) ReadFeedForAll();
   }
-  void On(const cluster::KeysChanged& changed);
+  void On(cluster::NodeId from, const cluster::KeysChanged& changed, Now now);
 
   // The work goes on at the next tick.
   void Wake() { due_us_ = 0; }

@@ -19,7 +19,7 @@ uint64_t Saves::ChangesSinceSave() const {
          (state.flushes == flushes_ ? statistics_.changes_elsewhere : 0);
 }
 
-void Saves::Inspect() {
+void Saves::Inspect(Now /*now*/) {
   const uint64_t flushes = engine_.persistence().flushes;
   if (std::exchange(flushes_, flushes) != flushes) statistics_.changes_elsewhere = 0;
 }
@@ -47,7 +47,7 @@ void Saves::FlushAfterTurn(Session& session, AfterSave then) {
   clients_.Hold(session, AwaitsSave{session.ReserveReply().reply, then});
 }
 
-void Saves::EndTurn(const storage::Error* failure, Now now) {
+void Saves::AfterCopies(const storage::Error* failure, Now now) {
   if (!std::exchange(is_awaited_, false)) return;
   const storage::Result<void> saved =
       failure == nullptr ? engine_.Flush() : std::unexpected(*failure);

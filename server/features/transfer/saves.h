@@ -7,12 +7,13 @@
 #include "server/client/clients.h"
 #include "server/features/transfer/exporter.h"
 #include "server/invoke/lifecycle.h"
+#include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
 #include "storage/engine.h"
 
 namespace cartwheel::server {
 
-class Saves {
+class Saves final : public TurnPart {
  public:
   // All references must outlive this object.
   Saves(const Config& config, storage::Engine& engine, const Member& member, Clients& clients,
@@ -36,10 +37,9 @@ class Saves {
   // SAVE: makes the session wait for a flush at the end of the turn, since only committed changes
   // can be flushed. That flush blocks all clients.
   void FlushAfterTurn(Session& session, AfterSave then);
-  // Runs the flush that sessions wait for, and answers them. `failure` is the error of the turn's
-  // commit, or nullptr if it succeeded.
-  void EndTurn(const storage::Error* failure, Now now);
-  void Inspect();
+  // Runs the flush that sessions wait for, and answers them.
+  void AfterCopies(const storage::Error* failure, Now now) override;
+  void Inspect(Now now) override;
 
  private:
   void NoteSaved(Now now);

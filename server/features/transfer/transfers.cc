@@ -1,8 +1,25 @@
 #include "server/features/transfer/transfers.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "server/core/server_options.h"
+#include "server/features/moment/mailbox.h"
 
 namespace cartwheel::server {
+
+Transfers::Transfers(Server& server, const CoreParts& core, PostOffice& post, const KeyNews& news)
+    : own_links(server),
+      importer(dialer, core.config, core.replica, core.member, core.clients, core.lifecycle),
+      inspector(core.clients),
+      exporter(core.config, post, core.blocks, core.clients, core.options.seed),
+      replicas(core.config, core.replica, core.member, core.clients, core.subscribers, news),
+      post_(post) {}
+
+void Transfers::EndTurn(bool has_own_replies, Now /*now*/) {
+  if (std::exchange(letters_seen_, post_.delivered()) != post_.delivered() || has_own_replies)
+    Wake();
+}
 
 void Transfers::Wake() {
   importer.Wake();

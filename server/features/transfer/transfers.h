@@ -11,10 +11,15 @@
 #include "server/features/transfer/inspector.h"
 #include "server/features/transfer/own_links.h"
 #include "server/features/transfer/redis_replicas.h"
+#include "server/invoke/turn_part.h"
+#include "server/table/parts.h"
 
 namespace cartwheel::server {
 
-struct Transfers {
+struct Transfers final : TurnPart {
+  // All that the arguments refer to must outlive this object.
+  Transfers(Server& server, const CoreParts& core, PostOffice& post, const KeyNews& news);
+
   Dialer dialer;
   OwnLinks own_links;
   Importer importer;
@@ -25,8 +30,13 @@ struct Transfers {
 
   // Call when an internal client of theirs has replies, or a source has sent something.
   void Wake();
-  void Tick(Now now);
-  int64_t NextDeadline() const;
+  void Tick(Now now) override;
+  int64_t NextDeadline() const override;
+  void EndTurn(bool has_own_replies, Now now) override;
+
+ private:
+  const PostOffice& post_;
+  uint64_t letters_seen_ = 0;
 };
 
 }  // namespace cartwheel::server

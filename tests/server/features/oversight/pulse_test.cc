@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "server/features/oversight/oversight.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::pulse_test {

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/features/oversight/oversight.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::readiness_test {

@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/features/transfer/transfers.h"
 #include "server/text/file.h"
 #include "tests/paths.h"
 #include "tests/server/server_tester.h"
