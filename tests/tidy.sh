@@ -32,6 +32,7 @@ numbers-by-from-chars%^(resp|storage|cluster|server)/%^server/text/text\.cc%[^_a
 no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](strcpy|strcat|sprintf|vsprintf|gets)\(
 clang-refuses-stable-algorithms%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(stable_sort|stable_partition|inplace_merge)\(
 no-code-for-release-0.3%^(storage|cluster|server)/%-%Release03|release_03|MaySpan\(
+one-place-chooses-the-way%^server/%^server/calls/(call_plan|router|cluster_calls)\.cc%CallWay::
 the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=|[cC]ommand [=!]= &k
 no-leftovers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(^|[^A-Za-z_])(TODO|FIXME|XXX|HACK)([^A-Za-z_]|$)
 tests-do-not-sleep%^tests/.*\.(cc|h)$%^tests/(process|bench)/%sleep_for|sleep_until|[^_a-z]u?sleep\(|nanosleep
@@ -121,6 +122,7 @@ numbers-by-from-chars%server/x.cc%int n = atoi(text);
 no-unsafe-strings%server/x.cc%  strcpy(to, from);
 clang-refuses-stable-algorithms%cluster/x.cc%  std::ranges::stable_sort(teams);
 no-code-for-release-0.3%cluster/x.cc%  if (peer.IsOfRelease03()) return;
+one-place-chooses-the-way%server/x.cc%  plan.way = CallWay::kByKey;
 the-row-knows-the-command%server/x.cc%  if (command.name == "set") return;
 no-leftovers%server/x.cc%// TODO finish
 tests-do-not-sleep%tests/server/x.cc%std::this_thread::sleep_for(1s);

@@ -239,17 +239,18 @@ bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& comma
   const bool can_join_chain = CanJoinChain(session, command);
   if (!can_join_chain && !CanOverlap(session, command, args)) return false;
   KeyIndexesOf(command, args, key_indexes_);
-  const Router::Route route = router_.RouteOf(command, args, key_indexes_, OptionsOf(session));
+  const CallPlan plan = router_.PlanFor(command, args, key_indexes_, OptionsOf(session));
   if (can_join_chain)
-    return router_.MayExtendChain({session.id, session.replies.last_id() + 1}, route);
-  if (!route.keeps_order) return false;
+    return !key_indexes_.empty() &&
+           router_.MayExtendChain({session.id, session.replies.last_id() + 1}, plan);
+  if (!plan.keeps_order) return false;
   const bool is_calm = router_.attempts().are_calm();
-  if (route.kind == Router::Route::Kind::kDecision && !is_calm) return false;
+  if (plan.way == CallWay::kDecision && !is_calm) return false;
   const uint32_t most = session.is_own ? kMostImportedWritesOfKey : kMostWritesOfKey;
   return std::ranges::all_of(key_indexes_, [&](size_t index) {
     if (session.seen.IsAsking(cluster::PartitionOfKey(args[index]))) return false;
     const auto* const updates = session.updating.Find(UpdatingKeys::HashOf(args[index]));
-    return updates == nullptr || (updates->ordered_at == route.node && updates->calls < most &&
+    return updates == nullptr || (updates->ordered_at == plan.node && updates->calls < most &&
                                   (is_calm || !updates->has_decision));
   });
 }
@@ -271,20 +272,17 @@ bool ClusterCalls::PassesProbes(Session& session, const Command& command, Args a
   return true;
 }
 
-// Whether a read runs as a decision that changes nothing. A read of an open key otherwise waits for
-// a round trip, and its client's later writes wait with it. Reads have to go on when decisions
+// Whether a read may run as a decision that changes nothing. A read of an open key otherwise waits
+// for a round trip, and its client's later writes wait with it. Reads have to go on when decisions
 // fail, so this is only for a read behind a decision of its own pipeline, whose fate it then
 // shares. The indexes of its keys are in key_indexes_.
-bool ClusterCalls::JoinsLog(Session& session, const Command& command, Args args,
-                            const Router::Route& route) {
+bool ClusterCalls::FollowsDecision(Session& session, const Command& command, Args args) {
   const auto is_open = [&](size_t index) {
     return replica_.open_keys().Has({session.database, args[index]});
   };
   return session.replies.CallOf(session.last_decision) != nullptr &&
-         route.kind == Router::Route::Kind::kAtNode && route.node == driver_.options().self &&
          CanOverlap(session, command, args) && router_.attempts().are_calm() &&
-         !session.seen.is_asking() && std::ranges::any_of(key_indexes_, is_open) &&
-         !router_.HasSeveralTeams(args, key_indexes_);
+         !session.seen.is_asking() && std::ranges::any_of(key_indexes_, is_open);
 }
 
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
@@ -339,51 +337,44 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     if (!each_key_once.empty()) args = each_key_once;
   }
   KeyIndexesOf(command, args, key_indexes_);
-  Router::Route route = router_.RouteOf(command, args, key_indexes_, options);
-  // A read may go to another owner while this node builds an order index, but only if the client
-  // has no other call under way. That owner might not have the client's earlier writes yet. The
-  // client's later requests wait too (is_ordered), or their writes might reach that owner first.
-  const cluster::NodeId detour =
-      only_reads && route.node == driver_.options().self && key_indexes_.size() == 1 &&
-              session.replies.awaited() == 1
-          ? router_.OwnerWithIndex(command, {session.database, args[key_indexes_[0]]})
-          : cluster::kNoNode;
-  if (detour != cluster::kNoNode) route.node = detour;
-  options.joins_log = only_reads && JoinsLog(session, command, args, route);
-  if (options.joins_log) route.kind = Router::Route::Kind::kDecision;
-  const bool can_join_chain = CanJoinChain(session, command);
-  if (can_join_chain && session.replies.awaited() == 1) router_.BeginChain(place, route);
+  CallPlan plan =
+      router_.PlanFor(command, args, key_indexes_, options,
+                      {.follows_decision = only_reads && FollowsDecision(session, command, args),
+                       .is_only_call = session.replies.awaited() == 1});
+  options.joins_log = only_reads && plan.way == CallWay::kDecision &&
+                      OrderingOf(command, args) != Ordering::kLinearizable;
+  const bool can_join_chain = CanJoinChain(session, command) && !key_indexes_.empty();
+  if (can_join_chain && session.replies.awaited() == 1) router_.BeginChain(place, plan);
   options.follows = !session.updating.empty() &&
-                    (can_join_chain ? router_.MayExtendChain(place, route) : route.keeps_order) &&
+                    (can_join_chain ? router_.MayExtendChain(place, plan) : plan.keeps_order) &&
                     std::ranges::any_of(key_indexes_, [&](size_t index) {
                       return session.updating.Has(UpdatingKeys::HashOf(args[index]));
                     });
   bool is_update = !only_reads;
-  switch (route.kind) {
-    using enum Router::Route::Kind;
+  switch (plan.way) {
+    using enum CallWay;
     case kAtNode:
-      is_update = router_.BeginAt(route.node, place, command, args, options, time);
+      is_update = router_.BeginAt(plan.node, place, command, args, options, time);
       break;
     case kDecision: {
       // A decision that has written nothing may still be refused, and would then run again.
-      const auto begun = router_.BeginDecision(place, command, args, options, time);
+      const auto begun = router_.BeginKept(plan, place, command, args, options, time);
       is_update = begun != Coordinator::Begun::kHasWritten;
-      route.keeps_order |= begun == Coordinator::Begun::kHasProbed;
+      plan.keeps_order |= begun == Coordinator::Begun::kHasProbed;
       if (!options.joins_log) session.last_decision = place.reply;
       break;
     }
-    case kSpans:
-    case kMaySpan:
-      router_.BeginKept(route, place, command, args, options, time);
+    case kSpanning:
+    case kKept:
+      router_.BeginKept(plan, place, command, args, options, time);
       is_update = true;
       break;
     case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
   }
-  if (is_update) NoteUpdate(session, call, args, route, options.follows && !can_join_chain);
-  const bool is_ordered =
-      detour != cluster::kNoNode || ReadsByPattern(command, args) ||
-      (route.kind == Router::Route::Kind::kSpans && command.program != Program::kNone) ||
-      (is_update && (session.exec.is_running || call.updates.empty()));
+  if (is_update) NoteUpdate(session, call, args, plan, options.follows && !can_join_chain);
+  const bool is_ordered = plan.is_detour || ReadsByPattern(command, args) ||
+                          (plan.way == CallWay::kSpanning && command.program != Program::kNone) ||
+                          (is_update && (session.exec.is_running || call.updates.empty()));
   if (is_update && command.program != Program::kNone)
     session.updating.Add(call.updates.emplace_back(UpdatingKeys::kKeysOfScript));
   // While a client's reads ask other owners, its later reads of these partitions must ask too, even
@@ -407,15 +398,15 @@ void ClusterCalls::DelayReply(Session& session, size_t begin, const Command* cou
 // An update may wait for other nodes before it writes. This function notes the update's keys, whose
 // indexes are in key_indexes_, so that the client's later commands on these keys run after the
 // update.
-void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args,
-                              const Router::Route& route, bool follows) {
+void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args, const CallPlan& plan,
+                              bool follows) {
   for (const size_t index : key_indexes_) {
     UpdatingKeys::Updates& updates =
         session.updating.Add(call.updates.emplace_back(UpdatingKeys::HashOf(args[index])));
     const bool is_ordered =
-        route.keeps_order && (updates.calls == 1 || updates.ordered_at == route.node);
-    updates.ordered_at = is_ordered ? route.node : cluster::kNoNode;
-    updates.has_decision |= route.kind == Router::Route::Kind::kDecision;
+        plan.keeps_order && (updates.calls == 1 || updates.ordered_at == plan.node);
+    updates.ordered_at = is_ordered ? plan.node : cluster::kNoNode;
+    updates.has_decision |= plan.way == CallWay::kDecision;
     updates.has_follower |= follows;
   }
 }
@@ -756,11 +747,12 @@ void ClusterCalls::EndSpanning(uint64_t decision, Reply reply, cluster::Time now
   if (!stored) return results_.push_back({kept.client, ErrorReply(kKeysPaused)});
   const Args args = *stored;
   KeyIndexesOf(*kept.command, args, key_indexes_);
-  const Router::Route route = router_.RouteApart(*kept.command, args, key_indexes_, kept.options);
-  if (route.kind == Router::Route::Kind::kByKey)
+  const CallPlan plan = router_.PlanFor(*kept.command, args, key_indexes_, kept.options,
+                                        {.attempt = CallAttempt::kWithoutBlock});
+  if (plan.way == CallWay::kByKey)
     return fan_out_.Scatter(std::get<ReplyPlace>(kept.client), *kept.command, args, kept.options,
                             now);
-  router_.BeginAt(route.node, kept.client, *kept.command, args, kept.options, now);
+  router_.BeginAt(plan.node, kept.client, *kept.command, args, kept.options, now);
 }
 
 // Returns false if the client has forwarded a write behind another one on a key of this refused

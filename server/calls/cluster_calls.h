@@ -126,8 +126,8 @@ class ClusterCalls final : public Calls {
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
   bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
   bool PassesProbes(Session& session, const Command& command, Args args);
-  bool JoinsLog(Session& session, const Command& command, Args args, const Router::Route& route);
-  void NoteUpdate(Session& session, PendingCall& call, Args args, const Router::Route& route,
+  bool FollowsDecision(Session& session, const Command& command, Args args);
+  void NoteUpdate(Session& session, PendingCall& call, Args args, const CallPlan& plan,
                   bool follows);
   void VoidCaches();
   bool EndWait(SessionId session, std::string_view error);

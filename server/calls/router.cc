@@ -22,81 +22,73 @@ Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordin
 
 // ---- where a command runs
 
-// A plain write has to go on without a majority, and outside of the home it must not wait for
-// another region. So it is a spanning block only while all is well.
-Router::Route Router::RouteOf(const Command& command, Args args, std::span<const size_t> keys,
-                              const CallOptions& options) {
-  Route route = RouteApart(command, args, keys, options);
-  const cluster::Routing& routing = node_.routing();
-  // The coordinator may find a paused key, so the command is kept for another attempt.
-  const bool has_rules = !tagging().empty();
-  const bool has_unnamed = has_rules && UsesUnnamedKeys(command, args);
-  if (route.kind == Route::Kind::kAtNode && (has_unnamed || (has_rules && IsBlock(command))))
-    route = {Route::Kind::kMaySpan, route.node};
-  const bool has_one_key = keys.size() <= 1 && !IsBlock(command) && !has_unnamed;
-  if (has_one_key || routing.IsOneTeam()) return route;
-  const bool has_teams = HasSeveralTeams(args, keys) || ReadsByPattern(command, args) ||
-                         has_unnamed || command.HasTrait(kCarriesSwap);
-  const bool is_atomic =
-      IsBlock(command) || route.kind == Route::Kind::kDecision ||
-      (command.HasFlag(kWrite) && keys.size() <= kMostKeysOfBlock && routing.IsAllWellAtHome());
-  if (has_teams && is_atomic) return {Route::Kind::kSpans};
-  const bool borrows = has_teams && command.gather == Gather::kNever;
-  if (route.kind == Route::Kind::kAtNode && (IsBlock(command) || borrows))
-    route.kind = Route::Kind::kMaySpan;
-  return route;
+CallPlan Router::PlanFor(const Command& command, Args args, std::span<const size_t> keys,
+                         const CallOptions& options, CallHistory history) {
+  const CallShape shape = ShapeOf(command, args, keys.size(), history);
+  return PlanOf(shape, PlacesOf(shape, command, args, keys, options));
 }
 
-bool Router::HasSeveralTeams(Args args, std::span<const size_t> keys) const {
-  const cluster::Routing& routing = node_.routing();
-  return keys.size() > 1 && !routing.IsOneTeam() &&
-         !std::ranges::all_of(keys.subspan(1), [&](size_t index) {
-           return routing.AreOfOneTeam(args[keys[0]], args[index]);
-         });
-}
-
-Router::Route Router::RouteApart(const Command& command, Args args, std::span<const size_t> keys,
-                                 const CallOptions& options) {
-  const bool writes = !command.HasFlag(kReadOnly);
+inline CallShape Router::ShapeOf(const Command& command, Args args, size_t keys,
+                                 CallHistory history) const {
   const Ordering ordering = OrderingOf(command, args);
-  if (keys.empty()) {
-    // A script may use keys that it has not declared. If the cluster is one team, the coordinator
-    // of all keys is known, so even a script without keys runs there as a decision.
-    const bool decides =
-        ordering == Ordering::kLinearizable && IsBlock(command) && node_.routing().IsOneTeam();
-    return {decides ? Route::Kind::kDecision : Route::Kind::kAtNode, cluster_.self};
+  return {.history = history,
+          .ordering = ordering,
+          .keys = keys,
+          .only_reads = command.HasFlag(kReadOnly),
+          .may_become_block = command.HasFlag(kWrite) && keys <= kMostKeysOfBlock,
+          .is_block = IsBlock(command),
+          .can_be_split = command.gather != Gather::kNever,
+          .stands_in_line = Coordinator::StandsInLine(command, ordering, keys),
+          .finds_keys = ReadsByPattern(command, args) || command.HasTrait(kCarriesSwap),
+          .has_unnamed_keys = !tagging().empty() && UsesUnnamedKeys(command, args)};
+}
+
+inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command, Args args,
+                                  std::span<const size_t> keys, const CallOptions& options) {
+  const cluster::Routing& routing = node_.routing();
+  KeyPlaces places{.self = cluster_.self,
+                   .is_one_team = routing.IsOneTeam(),
+                   .has_tag_rules = !tagging().empty()};
+  const cluster::KeyRef first{options.database, keys.empty() ? "" : args[keys[0]]};
+  const auto others = keys.subspan(keys.empty() ? 0 : 1);
+  if (!places.is_one_team && (!others.empty() || shape.has_unnamed_keys)) {
+    places.is_all_well = shape.may_become_block && routing.IsAllWellAtHome();
+    places.has_several_teams = !std::ranges::all_of(
+        others, [&](size_t index) { return routing.AreOfOneTeam(first.key, args[index]); });
   }
-  const cluster::KeyRef first_key{options.database, args[keys[0]]};
-  const cluster::NodeId first = CoordinatorOf(command, ordering, first_key, options.levels);
-  const bool keeps_order =
-      writes && first != cluster_.self && Coordinator::StandsInLine(command, ordering, keys.size());
-  if (ordering == Ordering::kLinearizable) {
-    // A team refuses decisions when it hands a partition over. Only a decision that has overlapped
-    // with no other write can then be tried again.
-    const auto moves = [&](size_t index) {
-      return node_.ring().IsMovingAnywhere(cluster::PartitionOfKey(args[index]));
-    };
-    return {Route::Kind::kDecision, first, keeps_order && std::ranges::none_of(keys, moves)};
+  const bool is_later = shape.history.attempt == CallAttempt::kLater;
+  if (shape.wants_term() || is_later || shape.history.follows_decision)
+    places.decider = routing.CoordinatorOf(first, options.levels);
+  if (shape.wants_term()) {
+    places.is_moving =
+        places.decider != places.self && std::ranges::any_of(keys, [&](size_t index) {
+          return node_.ring().IsMovingAnywhere(cluster::PartitionOfKey(args[index]));
+        });
   }
-  const auto goes_with_first = [&](size_t index) {
+  if (shape.wants_term() || is_later || keys.empty()) return places;
+
+  places.of_first_key = CoordinatorOf(command, shape.ordering, first, options.levels);
+  places.has_several_nodes = !std::ranges::all_of(others, [&](size_t index) {
     const cluster::KeyRef ref{options.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-    if (partition == cluster::PartitionOfKey(args[keys[0]])) return true;
+    if (partition == cluster::PartitionOfKey(first.key)) return true;
     const bool needs_own_term =
-        ordering == Ordering::kLikeKey &&
-        !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first_key.key)) &&
+        shape.ordering == Ordering::kLikeKey &&
+        !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first.key)) &&
         store_.IsDecided(ref, partition);
-    return !needs_own_term && CoordinatorOf(command, ordering, ref, options.levels) == first;
-  };
-  if (std::ranges::all_of(keys.subspan(1), goes_with_first))
-    return {Route::Kind::kAtNode, first, keeps_order};
-  if (command.gather != Gather::kNever) return {Route::Kind::kByKey};
-  // The keys have several coordinators, but the command cannot be split. A read runs here. A write
-  // goes to the coordinator of its first key, because it may need the term of that key's team, and
-  // no other node should take that term away from the coordinator.
-  return {Route::Kind::kAtNode, writes ? first : cluster_.self};
+    return !needs_own_term &&
+           CoordinatorOf(command, shape.ordering, ref, options.levels) == places.of_first_key;
+  });
+  if (shape.only_reads && shape.history.is_only_call && others.empty() &&
+      places.of_first_key == places.self)
+    places.with_index = OwnerWithIndex(command, first);
+  return places;
 }
 
+// A read of a large sorted set may have to wait until this node has built the set's order index, as
+// after a restart. In that case this function begins to build the index, and returns another owner
+// that can serve the read. Returns kNoNode if the read need not wait, or no other owner can serve
+// it.
 cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::KeyRef& ref) {
   if (command.needs != cluster::Needs::kOrder || !store_.pages().has_any() || !store_.Owns(ref) ||
       store_.page_work().Prepare(ref, command.needs))
@@ -125,20 +117,21 @@ bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Co
          Coordinator::Begun::kUpdatesLater;
 }
 
-Coordinator::Begun Router::BeginDecision(const Origin& client, const Command& command, Args args,
-                                         const CallOptions& options, cluster::Time now) {
+Coordinator::Begun Router::BeginKept(const CallPlan& plan, const Origin& client,
+                                     const Command& command, Args args, const CallOptions& options,
+                                     cluster::Time now) {
   const uint64_t decision = Keep(client, command, args, options, now);
-  if (FollowsInChain(command, options)) {
+  if (plan.way == CallWay::kDecision && FollowsInChain(command, options)) {
     chain_.Extend();
     attempts_.JoinChain(decision, chain_.first_decision(), now.monotonic_us);
   }
-  return Attempt(decision, command, args, options, now);
+  return Attempt(plan, decision, command, args, options, now);
 }
 
 // A chain ends with its first reply, so that it fits into one window of the Forwarder.
-bool Router::MayExtendChain(ReplyPlace place, const Route& route) const {
-  return route.kind == Route::Kind::kDecision && route.node != cluster_.self &&
-         chain_.IsNext(NumbersOf(place, route)) &&
+bool Router::MayExtendChain(ReplyPlace place, const CallPlan& plan) const {
+  return plan.way == CallWay::kDecision && plan.node != cluster_.self &&
+         chain_.IsNext(NumbersOf(place, plan)) &&
          attempts_.Find(chain_.first_decision()) != nullptr && attempts_.are_calm();
 }
 
@@ -153,14 +146,10 @@ void Router::AttemptKept(uint64_t id, cluster::Time now) {
   decision.args.List(args);
   const auto stored = stored_.OfKept(*decision.command, args, decision.options.database);
   if (!stored) return results_.push_back({ForDecision{id}, ErrorReply(kKeysPaused)});
-  Attempt(id, *decision.command, *stored, decision.options, now);
-}
-
-void Router::BeginKept(const Route& route, const Origin& client, const Command& command, Args args,
-                       const CallOptions& options, cluster::Time now) {
-  const uint64_t decision = Keep(client, command, args, options, now);
-  if (route.kind == Route::Kind::kSpans) return Span(decision);
-  Send(route.node, ForDecision{decision}, command, args, options, now);
+  KeyIndexesOf(*decision.command, *stored, key_indexes_);
+  const CallPlan plan = PlanFor(*decision.command, *stored, key_indexes_, decision.options,
+                                {.attempt = CallAttempt::kLater});
+  Attempt(plan, id, *decision.command, *stored, decision.options, now);
 }
 
 uint64_t Router::Keep(const Origin& client, const Command& command, Args args,
@@ -176,16 +165,13 @@ void Router::Span(uint64_t decision) {
   spanning_.push_back(decision);
 }
 
-Coordinator::Begun Router::Attempt(uint64_t decision, const Command& command, Args args,
-                                   const CallOptions& options, cluster::Time now) {
-  KeyIndexesOf(command, args, key_indexes_);
-  if (HasSeveralTeams(args, key_indexes_) && OrderingOf(command, args) == Ordering::kLinearizable) {
-    Span(decision);
-    return Coordinator::Begun::kUpdatesLater;
-  }
-  const cluster::KeyRef ref{options.database, key_indexes_.empty() ? "" : args[key_indexes_[0]]};
-  return Send(node_.routing().CoordinatorOf(ref, options.levels), ForDecision{decision}, command,
-              args, options, now);
+Coordinator::Begun Router::Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
+                                   Args args, const CallOptions& options, cluster::Time now) {
+  storage::Check(plan.way != CallWay::kByKey, "a call that is kept is not split");
+  if (plan.way != CallWay::kSpanning)
+    return Send(plan.node, ForDecision{decision}, command, args, options, now);
+  Span(decision);
+  return Coordinator::Begun::kUpdatesLater;
 }
 
 Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,

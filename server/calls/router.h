@@ -1,5 +1,5 @@
-// Chooses the node at which a command runs, and takes it there: to this node's Coordinator, or
-// through the Forwarder to another node ("Dynamo", section 4.5: any node takes any request).
+// Takes a command to the node of its plan (call_plan.h): to this node's Coordinator, or through the
+// Forwarder to another node ("Dynamo", section 4.5: any node takes any request).
 //
 // If its coordinator is lost or silent, a read is sent to the next node. A write is not, because
 // the lost coordinator may have made the write already. The exception is a plain SET
@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/calls/call_plan.h"
 #include "server/calls/coordinator.h"
 #include "server/calls/decision_attempts.h"
 #include "server/calls/forwarder.h"
@@ -25,20 +26,6 @@ namespace cartwheel::server {
 
 class Router {
  public:
-  struct Route {
-    enum class Kind : uint8_t {
-      kAtNode,
-      kDecision,
-      kByKey,    // the keys have several coordinators, and the command is split (fan_out.h)
-      kSpans,    // the keys are of several teams, and the command runs as a spanning block
-      kMaySpan,  // as kAtNode, but the node may reply Status::kSpans
-    };
-    Kind kind = Kind::kAtNode;
-    cluster::NodeId node = cluster::kNoNode;
-    // True if `node` is another node that can keep the order of the client's writes of these keys.
-    // With CallOptions::follows, that node runs the command only after the earlier such writes.
-    bool keeps_order = false;
-  };
   // Counts how many commands of this node's clients were coordinated here, and how many were
   // forwarded. If a command is split by key, each part counts.
   struct Hops {
@@ -51,39 +38,28 @@ class Router {
   Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordinator,
          CallResults& results);
 
-  // Returns where the command has to run. `keys` holds the indexes of the command's keys in `args`.
-  Route RouteOf(const Command& command, Args args, std::span<const size_t> keys,
-                const CallOptions& options);
-  // As RouteOf, for a command that does not become a spanning block.
-  Route RouteApart(const Command& command, Args args, std::span<const size_t> keys,
-                   const CallOptions& options);
-  bool HasSeveralTeams(Args args, std::span<const size_t> keys) const;
-  // A read of a large sorted set may have to wait until this node has built the set's order index,
-  // as after a restart. In that case this function begins to build the index, and returns another
-  // owner that can serve the read. Returns kNoNode if the read need not wait, or no other owner can
-  // serve it.
-  cluster::NodeId OwnerWithIndex(const Command& command, const cluster::KeyRef& ref);
+  // `keys` holds the indexes of the command's keys in `args`.
+  CallPlan PlanFor(const Command& command, Args args, std::span<const size_t> keys,
+                   const CallOptions& options, CallHistory history = {});
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
                                 const cluster::KeyRef& ref, const cluster::Levels& levels);
 
-  // BeginAt and BeginDecision begin a call. BeginAt returns whether the client's later commands on
-  // the same keys have to wait for its reply. `seen` is what a client of another node has seen of
-  // the keys.
+  // BeginAt and BeginKept begin a call. BeginAt returns whether the client's later commands on the
+  // same keys have to wait for its reply. `seen` is what a client of another node has seen of the
+  // keys.
   bool BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now,
                const cluster::SeenOfKeys* seen = nullptr);
-  Coordinator::Begun BeginDecision(const Origin& client, const Command& command, Args args,
-                                   const CallOptions& options, cluster::Time now);
-  // Call before the BeginDecision of a script whose client has no other call under way. While
+  // Begins a decision, a spanning block or another call that is kept among the attempts().
+  Coordinator::Begun BeginKept(const CallPlan& plan, const Origin& client, const Command& command,
+                               Args args, const CallOptions& options, cluster::Time now);
+  // Call before the BeginKept of a script whose client has no other call under way. While
   // MayExtendChain, that client's next scripts may then begin with `follows` (script_chain.h).
-  void BeginChain(ReplyPlace place, const Route& route) { chain_.Begin(NumbersOf(place, route)); }
-  bool MayExtendChain(ReplyPlace place, const Route& route) const;
-  // As BeginDecision, for a command whose keys may have other stored names by now.
+  void BeginChain(ReplyPlace place, const CallPlan& plan) { chain_.Begin(NumbersOf(place, plan)); }
+  bool MayExtendChain(ReplyPlace place, const CallPlan& plan) const;
+  // As BeginKept, for a command whose keys may have other stored names by now.
   void BeginLater(const Origin& client, const Command& command, Args args,
                   const CallOptions& options, cluster::Time now);
-  // Begins a call whose route is kSpans or kMaySpan. It is kept among the attempts().
-  void BeginKept(const Route& route, const Origin& client, const Command& command, Args args,
-                 const CallOptions& options, cluster::Time now);
   // Span hands one of the attempts() over to the caller of TakeSpanning, which runs it as a
   // spanning block.
   void Span(uint64_t decision);
@@ -117,16 +93,20 @@ class Router {
   bool awaits_long_reply() const { return long_receiver_.NextDeadline() != INT64_MAX; }
 
  private:
+  CallShape ShapeOf(const Command& command, Args args, size_t keys, CallHistory history) const;
+  KeyPlaces PlacesOf(const CallShape& shape, const Command& command, Args args,
+                     std::span<const size_t> keys, const CallOptions& options);
+  cluster::NodeId OwnerWithIndex(const Command& command, const cluster::KeyRef& ref);
   Coordinator::Begun Send(cluster::NodeId coordinator, const Origin& origin, const Command& command,
                           Args args, const CallOptions& options, cluster::Time now,
                           const cluster::SeenOfKeys* seen = nullptr);
-  Coordinator::Begun Attempt(uint64_t decision, const Command& command, Args args,
-                             const CallOptions& options, cluster::Time now);
+  Coordinator::Begun Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
+                             Args args, const CallOptions& options, cluster::Time now);
   void AttemptKept(uint64_t id, cluster::Time now);
   uint64_t Keep(const Origin& client, const Command& command, Args args, const CallOptions& options,
                 cluster::Time now);
-  ScriptChain::Numbers NumbersOf(ReplyPlace place, const Route& route) const {
-    return {place, route.node, attempts_.next_id(), forwarder_.next_sequence()};
+  ScriptChain::Numbers NumbersOf(ReplyPlace place, const CallPlan& plan) const {
+    return {place, plan.node, attempts_.next_id(), forwarder_.next_sequence()};
   }
   std::string_view WhyNotSend(Args args) const;
   void Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
