@@ -39,6 +39,8 @@ CallPlan PlanWithoutBlock(const CallShape& shape, const KeyPlaces& places) {
   if (!places.has_several_nodes)
     return {CallWay::kAtNode, places.of_first_key,
             KeepsOrderAt(places.of_first_key, shape, places)};
+  // The nearest owners of a team's keys differ if one of them rebuilds some of these keys.
+  if (shape.only_reads && !places.has_several_teams) return {CallWay::kAtNode, places.coordinator};
   if (shape.can_be_split) return {CallWay::kByKey};
   // A write goes to the coordinator of its first key, because it may need the term of that key's
   // team, and no other node should take that term away from the coordinator.

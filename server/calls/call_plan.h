@@ -56,6 +56,8 @@ struct KeyPlaces {
   // The node that decides on the first key. For a decision, for a call that follows one, and for a
   // later attempt.
   cluster::NodeId decider = cluster::kNoNode;
+  // The coordinator of the first key in this region. For a read of one team at several nodes.
+  cluster::NodeId coordinator = cluster::kNoNode;
   // An owner that has the order index which this node still builds. For a client's only call.
   cluster::NodeId with_index = cluster::kNoNode;
   bool is_one_team = false;  // the whole cluster

@@ -79,6 +79,8 @@ inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command
     return !needs_own_term &&
            CoordinatorOf(command, shape.ordering, ref, options.levels) == places.of_first_key;
   });
+  if (shape.only_reads && places.has_several_nodes && !places.has_several_teams)
+    places.coordinator = routing.CoordinatorOf(first);
   if (shape.only_reads && shape.history.is_only_call && others.empty() &&
       places.of_first_key == places.self)
     places.with_index = OwnerWithIndex(command, first);

@@ -78,6 +78,13 @@ TEST(CallPlan, AReadOfSeveralTeamsIsSplitOrRunsAtItsGateway) {
   EXPECT_EQ(PlanOf(kSinter, kApart), (CallPlan{kKept, kSelf}));
 }
 
+TEST(CallPlan, AReadOfOneTeamRunsWholeAtOneOwner) {
+  const KeyPlaces places =
+      With(With(kHere, &KeyPlaces::has_several_nodes), &KeyPlaces::coordinator, kDecider);
+  for (const CallShape& shape : {kMget, kSinter})
+    EXPECT_EQ(PlanOf(shape, places), (CallPlan{kAtNode, kDecider}));
+}
+
 TEST(CallPlan, AScriptWithoutKeysIsADecisionOnlyIfTheClusterIsOneTeam) {
   EXPECT_EQ(PlanOf(kScriptWithoutKeys, With(kTogether, &KeyPlaces::is_one_team)),
             (CallPlan{kDecision, kDecider}));
@@ -120,6 +127,7 @@ TEST(CallPlan, NoDecisionAndNoBlockIsSplitOrRunsOnSeveralTeamsWithoutSpanning) {
                           .finds_keys = flag(3),
                           .has_unnamed_keys = flag(4)};
     KeyPlaces places = kTogether;
+    places.coordinator = kDecider;
     places.is_one_team = flag(5);
     places.has_several_teams = flag(6) && !flag(5);
     places.has_several_nodes = flag(7);

@@ -74,6 +74,20 @@ TEST_F(Absence, TheOwnerRebuildsAndNoDeletedKeyIsEverShown) {
   }
 }
 
+TEST_F(Absence, TheOwnerServesAReadOfKeysOfWhichItRebuildsSome) {
+  std::string large = "SADD {k}large";
+  for (int i = 0; i < 5000; ++i) large += " member" + std::to_string(i);
+  Run(0, large);
+  Run(0, "SADD small member1");
+  DeleteWhileAway();
+  cluster_.HealAll();
+  for (int i = 0; i < 10; ++i) {
+    cluster_.Advance(kSecond / 10);
+    ASSERT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
+    EXPECT_EQ(Run(2, "SINTERCARD 2 small {k}large"), "(integer) 1") << i;
+  }
+}
+
 TEST_F(Absence, NoDeletedKeyIsShownIfASilentOwnerAnswersAfterAll) {
   DeleteWhileAway();
   cluster_.Heal(nodes_[2], nodes_[0]);
@@ -248,10 +262,11 @@ TEST_P(OldCopies, NoWriteRestsOnThemBeforeItsReadHasRepaired) {
   EXPECT_EQ(At(4).Take("writer"), ":1\r\n");
 }
 
-TEST_P(OldCopies, ALargeOneIsRefusedAtItsOwnNode) {
+TEST_P(OldCopies, ALargeOneIsRefusedAtItsOwnNodeBesideAKeyOfAnotherTeam) {
   for (const std::string& other : kOthers) {
-    EXPECT_THAT(Run(2, "SUNION " + other + " {k}large" + other, "reader"),
-                HasSubstr("CLUSTERDOWN"));
+    EXPECT_THAT(
+        Run(2, "SUNION " + other + " {k}large" + other, "reader"),
+        HasSubstr(NodeAt(2).routing().AreOfOneTeam(other, "k") ? "(empty array)" : "CLUSTERDOWN"));
   }
 }
 
