@@ -376,9 +376,11 @@ void OwnTeam::TellHoldings() {
   Holdings holdings{.term = watcher_->term, .is_of_all = std::exchange(watcher_->wants_all, false)};
   const PartitionSet news = std::exchange(watcher_->news, {});
   for (const Partition partition : ListOf(holdings.is_of_all ? duties_.team.partitions : news)) {
-    if (context_.store.Owns(partition))
-      holdings.words.partitions.push_back({partition, context_.ring.EpochOf(partition),
-                                           context_.store.incarnations().WordOn(partition)});
+    if (!context_.store.Owns(partition)) continue;
+    OwnerWord word = context_.store.incarnations().WordOn(partition);
+    word.rebuilding = word.rebuilding && !context_.store.vnodes().IsOnlyBehind(partition);
+    holdings.words.partitions.push_back(
+        {partition, context_.ring.EpochOf(partition), std::move(word)});
   }
   context_.Send(watcher_->node, id_, std::move(holdings));
 }

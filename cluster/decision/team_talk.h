@@ -52,6 +52,7 @@ struct AskHoldings {
   bool operator==(const AskHoldings&) const = default;
 };
 
+// A follower that is only behind does not say here that it rebuilds, since it has lost no write.
 struct Holdings {
   Term term = kNoTerm;
   bool is_of_all = false;

@@ -113,6 +113,7 @@ PartitionSet Horizons::On(NodeId from, const TellHorizons& message) {
     if (store_.IsComplete(partition) && !received.Includes(horizon.of_majority) &&
         !IsPlanted(Mutation::kReadsPastHorizon)) {
       store_.incarnations().Rebuild(partition);
+      store_.vnodes().NoteOnlyBehind(partition);
       rebuilding.set(partition);
     } else if (is_behind && !store_.IsComplete(partition)) {
       store_.records().NoteEarlierRecords(partition);

@@ -153,12 +153,14 @@ bool PartitionFetcher::HasEnough(Partition partition, const Job& job) const {
     owners += (ring_.QuorumsOf(partition, i) & kOfOwners) != 0 ? 1 : 0;
   }
   // An acknowledged write is at W owners, and the promise of a term is at a majority. The passes
-  // must cover so many owners that they include one of each such group.
+  // must cover so many owners that they include one of each such group. A replica that is only
+  // behind covers itself. Its sources then include one of the majority that has gone on without it.
   const size_t needed =
       owners - std::min<size_t>(options_.levels.Over(owners).w, MajorityOf(owners)) + 1;
   const auto passed =
       std::ranges::count_if(sources, [&job](NodeId node) { return job.passed.contains(node); });
-  return static_cast<size_t>(passed) >= needed;
+  const size_t own = store_.vnodes().IsOnlyBehind(partition) ? 1 : 0;
+  return passed > 0 && static_cast<size_t>(passed) + own >= needed;
 }
 
 // ---- time

@@ -4,8 +4,9 @@
 // A *pass* fetches the records of one partition from one source. A partition has one pass at a
 // time. The source leaves out the writes that this replica has received already. After a pass, all
 // writes that the source had when the pass began are here, and count as received. The replica is
-// complete after passes over N-W+1 owners, since one of these has each acknowledged write. It also
-// needs a pass over each owner that gives the partition away, unless that owner is declared dead.
+// complete after passes over N-W+1 owners, since one of these has each acknowledged write. A
+// replica that is only behind (vnodes.h) counts as one of them. It also needs a pass over each
+// owner that gives the partition away, unless that owner is declared dead.
 //
 // A pass does not find records that only this node has. A replica that had records when it began to
 // rebuild may hold keys that the others have removed and forgotten since. So its pass ends only

@@ -10,6 +10,7 @@
 #include "cluster/base/varint.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/replica/vnode_codec.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -18,6 +19,7 @@ namespace {
 using storage::Keyspace;
 
 constexpr std::string_view kActorsPrefix = "actors";
+constexpr std::string_view kBehindPrefix = "behind";
 constexpr std::string_view kDotsPrefix = "dots";
 constexpr std::string_view kDotsEnd = "dott";
 constexpr std::string_view kLossesKey = "losses";
@@ -71,6 +73,7 @@ Vnodes Vnodes::Load(storage::Engine& engine, uint64_t actor_seed,
   const std::vector<Partition> damaged = vnodes.LoadVnodes(damage);
   vnodes.LoadActors(damage);
   const bool journal_is_good = vnodes.LoadJournal();
+  vnodes.LoadOnlyBehind();
   for (const Partition partition : damaged) {
     vnodes.Rotate(partition);
     vnodes.At(partition).period = kFirstPeriod;
@@ -117,6 +120,20 @@ void Vnodes::LoadActors(std::vector<std::string>& damage) {
       held.vnode.actors = std::move(actors);
       held.stored_actors = held.vnode.actors.size();
     }
+  }
+}
+
+// A release that does not know these entries leaves them, but takes a new actor after a loss.
+void Vnodes::LoadOnlyBehind() {
+  const auto cursor = engine_->NewCursor(Keyspace::kMeta);
+  for (cursor->Seek(kBehindPrefix); cursor->Valid() && cursor->key().starts_with(kBehindPrefix);
+       cursor->Next()) {
+    const auto partition = PartitionIn(cursor->key(), kBehindPrefix);
+    if (!partition) continue;
+    const Vnode& vnode = At(*partition).vnode;
+    was_behind_.set(*partition);
+    only_behind_[*partition] =
+        vnode.rebuilding && ByteReader(cursor->value()).Name<ActorId>() == vnode.actor;
   }
 }
 
@@ -258,7 +275,15 @@ void Vnodes::NoteOwn(Partition partition) {
 
 void Vnodes::Rotate(Partition partition) {
   At(partition).vnode.rebuilding = true;
+  only_behind_.reset(partition);
   TakeNewActor(partition);
+}
+
+void Vnodes::NoteOnlyBehind(Partition partition) {
+  storage::Check(IsRebuilding(partition), "a vnode that is behind rebuilds");
+  only_behind_.set(partition);
+  was_behind_.set(partition);
+  Restate(partition);
 }
 
 void Vnodes::TakeNewActor(Partition partition) {
@@ -338,6 +363,7 @@ void Vnodes::NoteLossOfAll() {
 void Vnodes::MarkComplete(Partition partition) {
   if (!IsRebuilding(partition)) return;
   At(partition).vnode.rebuilding = false;
+  only_behind_.reset(partition);
   Restate(partition);
 }
 
@@ -375,7 +401,10 @@ void Vnodes::Stage() {
   for (const Received& each : received_) Note(each.partition, each.dot, 0);
   // These notes follow the turn's writes, since Replay takes a vnode's state from its last own
   // note.
-  for (const Partition partition : restated_) NoteOwn(partition);
+  for (const Partition partition : restated_) {
+    NoteOwn(partition);
+    if (was_behind_[partition]) StageOnlyBehind(partition);
+  }
   StageActors();
   if (entry_.empty()) return;
   if (vnodes_due_ || journal_bytes_ + entry_.size() > kMostJournalBytes) StageVnodes();
@@ -384,6 +413,14 @@ void Vnodes::Stage() {
   StoreLittle<kChecksumBytes>(RecordChecksum(key, entry_), checksum);
   entry_.append(checksum, kChecksumBytes);
   engine_->Put(Keyspace::kMeta, key, entry_);
+}
+
+void Vnodes::StageOnlyBehind(Partition partition) {
+  const std::string key = KeyOf(kBehindPrefix, partition);
+  if (!only_behind_[partition]) return engine_->Delete(Keyspace::kMeta, key);
+  scratch_.clear();
+  ByteWriter(scratch_).Name(At(partition).vnode.actor);
+  engine_->Put(Keyspace::kMeta, key, scratch_);
 }
 
 void Vnodes::StageActors() {

@@ -7,6 +7,7 @@
 //
 //   "vnode" u16 partition    vnode_codec.h
 //   "actors" u16 partition   vnode_codec.h
+//   "behind" u16 partition   u64 actor: the vnode is only behind, while it has this actor
 //   "losses"                 u64 how often the whole disk has lost writes
 //   "dots" u64 number        a journal entry. For each write: u16 partition (top bit: the vnode's
 //                            own write; next bit: the vnode rebuilds), varint actor number,
@@ -72,6 +73,12 @@ class Vnodes {
   bool IsRebuilding(Partition partition) const {
     return held_[partition] != nullptr && held_[partition]->vnode.rebuilding;
   }
+  // Call it right after the Rotate of a complete vnode that has lost nothing, and has only missed
+  // writes. The vnode is *only behind* until it is complete or is rotated again. It then has every
+  // write that it has acknowledged, and so counts for a majority.
+  void NoteOnlyBehind(Partition partition);
+  bool IsOnlyBehind(Partition partition) const { return only_behind_[partition]; }
+
   // Returns the vnode's present actor. A vnode that has none yet gets a new one.
   ActorId ActorOf(Partition partition);
   // Whether the dot has the vnode's present actor and a number that this actor has not used yet. If
@@ -163,10 +170,12 @@ class Vnodes {
   void NoteOwn(Partition partition);
   void ForgetOwnOfTurn(Partition partition);
   void ForgetMinted();
+  void StageOnlyBehind(Partition partition);
   void StageActors();
   void StageVnodes();
   void LoadActors(std::vector<std::string>& damage);
   std::vector<Partition> LoadVnodes(std::vector<std::string>& damage);
+  void LoadOnlyBehind();
   bool LoadJournal();
   bool Replay(std::string_view key, std::string_view bytes);
 
@@ -186,6 +195,8 @@ class Vnodes {
   std::string scratch_;
   uint64_t receipts_ = 0;
   std::array<uint64_t, kPartitions> last_receipts_{};
+  PartitionSet only_behind_;
+  PartitionSet was_behind_;  // the engine may have an entry "behind" of these partitions
   uint64_t losses_ = 0;
   uint64_t stored_losses_ = 0;
   uint64_t next_entry_ = 0;

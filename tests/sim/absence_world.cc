@@ -233,7 +233,9 @@ class World {
     if (random_.Percent(25) && !evicts_) Restart(AnyOf(present));
     Wait(kForgottenUs);
     if (gives_up_) CheckBudget(present);
-    Return(how, absent, present);
+    const bool loses_another = !has_regions_ && !evicts_ && random_.Percent(40);
+    loses_another ? ReturnInPlaceOf(AnyOf(present), how, absent, present)
+                  : Return(how, absent, present);
     AwaitEqual();
     for (const auto& [key, items] : keys_) {
       const Host host = AnyOf(everyone());
@@ -403,7 +405,7 @@ class World {
     }
   }
 
-  // A read waits in the socket of a paused node. Sometimes another owner has just lost its disk.
+  // A read waits in the socket of a paused node.
   void Return(Away how, const Hosts& absent, const Hosts& present) {
     std::vector<std::string> removed;
     for (const auto& [key, items] : keys_) {
@@ -432,6 +434,23 @@ class World {
       judge(host, key, Call(host, ReadOf(key)));
       Wait(static_cast<int64_t>(random_.Below(i < 20 ? 30'000 : 300'000)));
     }
+  }
+
+  void ReturnInPlaceOf(Host lost, Away how, const Hosts& absent, Hosts present) {
+    cluster_.Kill(lost);
+    std::erase(present, lost);
+    Return(how, absent, present);
+    Wait(5 * kSecondUs);  // for the links
+    for (const auto& [key, items] : keys_) {
+      if (key[0] != 's') continue;
+      const resp::Reply reply =
+          Call(AnyOf(present), {"EVAL", "return redis.call('get', KEYS[1])", "1", key});
+      if (HasFailed(reply)) Fail("A8 an owner that is back makes a majority", key, reply.text);
+      Judge("A8 a decision sees what was written last", absent[0], key, reply);
+    }
+    for (int left = 60; cluster_.node(absent[0]).rebuilds() && left > 0; --left) Wait(kSecondUs);
+    if (cluster_.node(absent[0]).rebuilds()) Fail("A8 one complete owner ends a rebuild", "", "");
+    cluster_.Start(lost);
   }
 
   std::string WhyUnequal() {

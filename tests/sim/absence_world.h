@@ -9,6 +9,8 @@
 //   A4  each key that expires is told once, within seconds, and no other key is
 //   A5  a collection or count whose expiry was lifted in time stays, unless the lifter is given up
 //   A6  a connection reads what the home has decided for it
+//   A7  a change of the expiry brings nothing back
+//   A8  an owner that is back makes a majority with one other, and ends its rebuild with that one
 #pragma once
 
 #include "tests/sim/world.h"

@@ -140,6 +140,9 @@ class Node {
   bool compares() const {
     return server_->parts().member.node().repair().anti_entropy().schedule().asked_for() > 0;
   }
+  bool rebuilds() const {
+    return server_->parts().member.node().repair().RebuildingPartitions() > 0;
+  }
   bool HasReportOf(cluster::NodeId owner, cluster::Partition partition) const {
     return server_->parts().member.node().repair().collector().LastWordOf(partition, owner) !=
            nullptr;

@@ -250,6 +250,38 @@ TEST_F(VnodesTest, ARotationWhoseCommitFailedIsStoredWithTheNext) {
   EXPECT_EQ(Load(2).ActorOf(5), rotated);
 }
 
+TEST_F(VnodesTest, AVnodeIsOnlyBehindOverRestartsUntilItIsCompleteOrLosesData) {
+  Vnodes vnodes = Load(1);
+  for (const Partition partition : {1, 2, 3}) {
+    vnodes.Rotate(partition);
+    vnodes.NoteOnlyBehind(partition);
+  }
+  ASSERT_TRUE(Commit(vnodes));
+  vnodes.TakeNewActors();
+  vnodes.MarkComplete(2);
+  vnodes.Renew(3);
+  ASSERT_TRUE(Commit(vnodes));
+  const Vnodes again = Load(2);
+  EXPECT_TRUE(again.IsOnlyBehind(1));
+  EXPECT_FALSE(again.IsOnlyBehind(2));
+  EXPECT_FALSE(again.IsOnlyBehind(3));
+  EXPECT_EQ(KeysOf("behind").size(), 1);
+}
+
+TEST_F(VnodesTest, AMarkOfAnEarlierActorMakesNoVnodeOnlyBehind) {
+  Vnodes vnodes = Load(1);
+  vnodes.Rotate(1);
+  vnodes.NoteOnlyBehind(1);
+  ASSERT_TRUE(Commit(vnodes));
+  const std::string key = KeysOf("behind").at(0);
+  const std::string mark(engine_.Get(Keyspace::kMeta, key).value());
+  vnodes.Renew(1);
+  ASSERT_TRUE(Commit(vnodes));
+  engine_.Put(Keyspace::kMeta, key, mark);
+  ASSERT_TRUE(engine_.Commit().has_value());
+  EXPECT_FALSE(Load(2).IsOnlyBehind(1));
+}
+
 TEST_F(VnodesTest, RebuildingEndsForGood) {
   {
     Vnodes vnodes = Load(1);

@@ -102,6 +102,31 @@ TEST_F(Absence, NoDeletedKeyIsShownIfASilentOwnerAnswersAfterAll) {
   EXPECT_THAT(At(2).Take("reader"), testing::AnyOf(":0\r\n", testing::StartsWith("-CLUSTERDOWN")));
 }
 
+TEST_F(Absence, TheOwnerAndOneOtherDecideAtOnceAndEndTheRebuild) {
+  DeleteWhileAway();
+  EXPECT_EQ(Run(0, "SET {k}held anna NX"), "OK");
+  cluster_.CutOff(nodes_[0]);
+  cluster_.Heal(nodes_[1], nodes_[2]);
+  cluster_.Advance(kSecond);
+  ASSERT_EQ(NodeAt(2).repair().RebuildingPartitions(), 1U);
+  EXPECT_EQ(Run(2, "SET {k}held ben NX"), "(nil)");
+  EXPECT_EQ(Run(2, "SET {k}0 ben NX"), "OK");
+  cluster_.Advance(kForgotten);
+  EXPECT_EQ(NodeAt(2).repair().RebuildingPartitions(), 0U);
+  EXPECT_EQ(At(2).server().parts().replica.counts(0).keys, 2U);
+}
+
+// It may have been the second owner of a decision that the one remaining owner lacks.
+TEST_F(Absence, AnOwnerThatHasLostItsDiskGivesNoMajority) {
+  DeleteWhileAway();
+  cluster_.LoseData(nodes_[2]);
+  cluster_.CutOff(nodes_[0]);
+  cluster_.Heal(nodes_[1], nodes_[2]);
+  cluster_.Advance(kForgotten);
+  EXPECT_GT(NodeAt(2).repair().RebuildingPartitions(), 0U);
+  EXPECT_THAT(Run(1, "SET {k}0 ben NX"), HasSubstr("NOREPLICAS"));
+}
+
 TEST_F(Absence, TheHorizonGoesOnceAllOwnersArePastIt) {
   DeleteWhileAway();
   EXPECT_FALSE(NodeAt(0).repair().horizons().empty());
