@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <deque>
-#include <map>
 #include <utility>
 
-#include "storage/check.h"
+#include "tests/sim/linear_order.h"
 
 namespace cartwheel::sim {
 namespace {
@@ -65,39 +63,11 @@ bool IsFull(const std::vector<LockCall>& calls) {
 }
 
 bool IsLinearizable(const std::vector<LockCall>& calls) {
-  storage::Check(calls.size() <= kMostLockCalls, "a history is short");
-  using State = std::pair<uint64_t, std::string>;  // the calls that have happened, and the value
-  uint64_t unanswered = 0;
-  for (size_t i = 0; i < calls.size(); ++i)
-    unanswered |= uint64_t{calls[i].returned == LockCall::kOpen} << i;
-  // A state is of no use if it was reached before with fewer of the open calls.
-  std::map<State, std::vector<uint64_t>> seen;
-  const auto is_new = [&](const State& state) {
-    std::vector<uint64_t>& ways = seen[{state.first & ~unanswered, state.second}];
-    if (std::ranges::any_of(ways, [&](uint64_t way) { return (way & ~state.first) == 0; }))
-      return false;
-    ways.push_back(state.first);
-    return true;
-  };
-  for (std::deque<State> open(1); !open.empty(); open.pop_front()) {
-    const State& state = open.front();
-    const auto is_left = [&](size_t i) {
-      return (state.first >> i & 1) == 0 && !calls[i].is_refused;
-    };
-    int64_t first_return = LockCall::kOpen;
-    for (size_t i = 0; i < calls.size(); ++i) {
-      if (is_left(i)) first_return = std::min(first_return, calls[i].returned);
-    }
-    if (first_return == LockCall::kOpen) return true;
-    for (size_t i = 0; i < calls.size(); ++i) {
-      if (!is_left(i) || calls[i].invoked > first_return) continue;
-      State next{state.first | uint64_t{1} << i, state.second};
-      const bool fits = RunOnOneServer(calls[i], next.second);
-      if ((fits || calls[i].returned == LockCall::kOpen) && is_new(next))
-        open.push_back(std::move(next));
-    }
-  }
-  return false;
+  std::vector<LockCall> made = calls;
+  std::erase_if(made, [](const LockCall& call) { return call.is_refused; });
+  return HasOrder<std::string>(made, [](const LockCall& call, std::string held, auto&& go_on) {
+    if (RunOnOneServer(call, held) || call.returned == LockCall::kOpen) go_on(std::move(held));
+  });
 }
 
 bool TokensGrow(const std::vector<LockCall>& calls) {

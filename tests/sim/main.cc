@@ -15,6 +15,7 @@
 //   simulate --spanning ...          the same on keys of several teams
 //   simulate --tags ...              the same while tag rules change
 //   simulate --absence ...           owners that stay away, and are given up (absence_world.h)
+//   simulate --exact ...             plain reads and writes beside a majority (exact_world.h)
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
@@ -37,6 +38,7 @@
 #include "storage/mutation.h"
 #include "tests/sim/absence_world.h"
 #include "tests/sim/birth_world.h"
+#include "tests/sim/exact_world.h"
 #include "tests/sim/item_world.h"
 #include "tests/sim/lock_world.h"
 #include "tests/sim/log_world.h"
@@ -158,7 +160,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       {"--small-moves", RunMoveWorld},  {"--birth", RunBirthWorld}, {"--items", RunItemWorld},
       {"--pages", RunPageWorld},        {"--locks", RunLockWorld},  {"--model", RunModelWorld},
       {"--regions", RunRegionWorld},    {"--log", RunLogWorld},     {"--order", RunOrderWorld},
-      {"--spanning", RunSpanningWorld}, {"--tags", RunTagWorld},    {"--absence", RunAbsenceWorld}};
+      {"--spanning", RunSpanningWorld}, {"--tags", RunTagWorld},    {"--absence", RunAbsenceWorld},
+      {"--exact", RunExactWorld}};
   for (size_t i = 0; i < words.size(); ++i) {
     if (!numbers.contains(words[i])) plan.flags += " " + words[i];
     if (words[i] == "--memory") {
@@ -205,7 +208,7 @@ int Main(const std::vector<std::string>& words) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
                  "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
                  "--pages | --locks | --model | --regions | --log | --order | --spanning | "
-                 "--tags | --absence] [--md5] "
+                 "--tags | --absence | --exact] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

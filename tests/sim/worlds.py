@@ -17,7 +17,7 @@ WORLDS = [
     "", "--nodes 1", "--nodes 3", "--md5", "--moves", "--feed --moves", "--small-moves", "--birth",
     "--items", "--pages", "--locks", "--log", "--regions", "--absence", "--model", "--model --nodes 3",
     "--order", "--order --nodes 3", "--order --nodes 7",
-    "--spanning", "--spanning --nodes 7", "--tags", "--tags --nodes 7",
+    "--spanning", "--spanning --nodes 7", "--tags", "--tags --nodes 7", "--exact --no-faults",
 ]
 TURN_SECONDS = 3
 

@@ -35,7 +35,7 @@ class Worlds(unittest.TestCase):
     def test_no_world_of_the_simulator_is_left_out(self):
         named = re.findall(r'\{"(--[a-z-]+)", +Run\w+World\}', (HERE / "main.cc").read_text())
         self.assertIn("--order", named)
-        self.assertEqual(set(named) - set(WORLDS), set())
+        self.assertEqual(set(named) - set(" ".join(WORLDS).split()), set())
 
 
 if __name__ == "__main__":
