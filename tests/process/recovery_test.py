@@ -2,6 +2,7 @@
 import contextlib
 import shutil
 import signal
+import socket
 import unittest
 
 import redis
@@ -17,6 +18,13 @@ def answer(node, *words):
         return node(*words)
     except redis.ResponseError as error:
         return str(error)
+
+
+def raw_reply(node, line):
+    """With the code of an error, which some versions of redis-py take away."""
+    with socket.create_connection(("127.0.0.1", node.port), timeout=30) as connection:
+        connection.sendall(f"{line}\r\n".encode())
+        return connection.makefile("rb").readline()
 
 
 def members(node):
@@ -90,7 +98,7 @@ class LostDisks(OfThree):
         losses = self.losses(survivor)
         for text in (*ids, "all keys in 0 of the 1024 partitions"):
             self.assertIn(text, losses)
-        self.assertIn("not yet a member", answer(lost[0], "GET", KEYS[0]))
+        self.assertRegex(raw_reply(lost[0], f"GET {KEYS[0]}"), b"^-CLUSTERDOWN .*not yet a member")
         self.assertEqual(survivor("CLUSTER RECOVER", "YES"), b"OK")
         until(lambda: is_whole(self.nodes))
         for node in self.nodes:
