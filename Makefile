@@ -161,6 +161,8 @@ nightly: ## every kind of check, in 100 minutes beside the builds, and a table; 
 	@HOURS=$(HOURS) .ci/nightly $(ONLY)
 
 ##@ Look for faults
+# A third faster than the defaults. For the stacks of allocations, run a test that has failed by itself.
+asan asan-unit sim-mutations: export ASAN_OPTIONS ?= malloc_context_size=2:quarantine_size_mb=16:max_uar_stack_size_log=16
 asan-build: clang-packages
 	$(call compile,asan)
 asan: asan-build ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 19)
