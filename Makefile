@@ -141,9 +141,10 @@ tidy: clang-packages ## layering, house rules and clang-tidy; of what changed si
 	@tests/tidy.sh --self-test && tests/tidy.sh
 	@tests/clang-tidy.sh --self-test && tests/clang-tidy.sh $(JOBS) $(SINCE)
 
-headers: clang-packages ## parses each source alone, which finds missing includes
+PART ?=
+headers: clang-packages ## parses each source alone, which finds missing includes; PART="0 5" takes a fifth of them
 	@.ci/install-packages python3
-	@tests/headers.py --self-test && tests/headers.py $(JOBS)
+	@tests/headers.py --self-test && tests/headers.py $(JOBS) $(PART)
 
 docs: test-packages ## regenerates docs/commands.md and docs/configuration.md from their tables
 	$(call compile,release,generate_docs)

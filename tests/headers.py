@@ -5,8 +5,8 @@ The build compiles several sources as one, so a source can live on the includes 
 time is that of its headers. So similar sources share a precompiled header here. It holds only what each of them
 includes anyway, and so hides nothing.
 
-    tests/headers.py [JOBS]
-    tests/headers.py --self-test     whether a source is found that lives on its neighbour
+    tests/headers.py [JOBS [PART PARTS]]     all sources, or one of so many parts of them; any number names a part
+    tests/headers.py --self-test             whether a source is found that lives on its neighbour
 """
 import concurrent.futures
 import functools
@@ -76,20 +76,21 @@ def self_test():
         sys.exit(f"headers: the planted fault is not found\n{errors}")
 
 
-def main(jobs):
+def main(jobs=2, part=0, parts=1):
     sources = words_of("git", "ls-files", "*.cc", ":!redis-compat")
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         # GoogleTest is one include, and more than all others.
         tests = [source for source in sources if source.endswith("_test.cc")]
         others = [source for source in sources if source not in tests]
-        errors = "".join(pool.map(check, [*groups_of(others), *groups_of(tests)]))
+        groups = [*groups_of(others), *groups_of(tests)][part % parts::parts]
+        errors = "".join(pool.map(check, groups))
     if errors:
         sys.exit(errors)
-    print(f"headers: each of {len(sources)} sources includes what it uses")
+    print(f"headers: each of {sum(map(len, groups))} sources includes what it uses")
 
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--self-test"]:
         self_test()
     else:
-        main(int(sys.argv[1]) if len(sys.argv) > 1 else 2)
+        main(*map(int, sys.argv[1:]))
