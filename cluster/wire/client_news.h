@@ -140,7 +140,7 @@ inline constexpr size_t kChannelKinds = 3;
 
 // What the sender's clients subscribe to, monitor and track. On a new link the sender lists all
 // names that have subscribers. Later it lists only the names whose count has changed.
-struct TellAudience {
+struct TellSubscribers {
   struct Count {
     ChannelKind kind = ChannelKind::kChannel;
     std::string_view name{};
@@ -152,7 +152,7 @@ struct TellAudience {
     }
     bool operator==(const Count&) const = default;
   };
-  uint64_t round = 0;  // if it is not 0, the receiver confirms this round with an AudienceKnown
+  uint64_t round = 0;  // if it is not 0, the receiver confirms this round with an SubscribersKnown
   // A client of the sender runs MONITOR, so the sender wants Monitored messages.
   bool monitors = false;
   // The sender has a tracking client or a Redis replica, so it wants KeysChanged messages.
@@ -168,21 +168,22 @@ struct TellAudience {
     io.Varint(m.round).Bits(m.monitors).Bits(m.tracks).Bits(m.is_full);
     io.U64(m.slow_us).List(m.counts);
   }
-  bool operator==(const TellAudience&) const = default;
+  bool operator==(const TellSubscribers&) const = default;
 };
-constexpr MessageKind<TellAudience> KindOf(MessageType<70>) {
-  return {"TellAudience", Taker::kServer};
+constexpr MessageKind<TellSubscribers> KindOf(MessageType<70>) {
+  return {"TellSubscribers", Taker::kServer};
 }
 
-// The answer to a TellAudience: the sender has applied all of these messages up to that of `round`.
-struct AudienceKnown {
+// The answer to a TellSubscribers: the sender has applied all of these messages up to that of
+// `round`.
+struct SubscribersKnown {
   uint64_t round = 0;
 
   static void Fields(auto& io, auto& m) { io.Varint(m.round); }
-  bool operator==(const AudienceKnown&) const = default;
+  bool operator==(const SubscribersKnown&) const = default;
 };
-constexpr MessageKind<AudienceKnown> KindOf(MessageType<71>) {
-  return {"AudienceKnown", Taker::kServer};
+constexpr MessageKind<SubscribersKnown> KindOf(MessageType<71>) {
+  return {"SubscribersKnown", Taker::kServer};
 }
 
 // A command that has run at the sender, as MONITOR shows it.
@@ -305,7 +306,7 @@ constexpr MessageKind<ReportTalk> KindOf(MessageType<79>) {
   return {"ReportTalk", Taker::kServer};
 }
 
-// A message about a moment or a backup. server/moment/moment_messages.h defines its bytes.
+// A message about a moment or a backup. server/features/moment/moment_messages.h defines its bytes.
 struct MomentTalk {
   std::string_view bytes{};
 

@@ -79,8 +79,8 @@ TurnParts Server::NewTurnParts() {
   if (!member_.has_peers()) return turn;
   turn.Add(subscribers_, traces_, scripts_.long_scripts(), *spanning_);
   turn.Claim<cluster::TellUsers>(access_);
-  turn.Claim<cluster::TellAudience, cluster::AudienceKnown, cluster::Published>(subscribers_);
-  turn.Claim<cluster::TellAudience, cluster::Monitored, cluster::SlowCall>(traces_);
+  turn.Claim<cluster::TellSubscribers, cluster::SubscribersKnown, cluster::Published>(subscribers_);
+  turn.Claim<cluster::TellSubscribers, cluster::Monitored, cluster::SlowCall>(traces_);
   turn.Claim<cluster::TellLibrary>(functions_);
   turn.Claim<cluster::AskScript, cluster::TellScript, cluster::ForgetScripts>(scripts_);
   turn.Claim<cluster::LongScript, cluster::KillScript>(scripts_.long_scripts());

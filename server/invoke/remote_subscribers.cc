@@ -10,7 +10,7 @@ namespace cartwheel::server {
 namespace {
 
 // A message ends after the name that takes it beyond this size.
-constexpr size_t kAudienceMessageBytes = 256UL << 10;
+constexpr size_t kSubscribersMessageBytes = 256UL << 10;
 
 }  // namespace
 
@@ -134,7 +134,7 @@ bool RemoteSubscribers::IsFull(cluster::NodeId peer) const {
 void RemoteSubscribers::PeerUp(cluster::NodeId peer, Now /*now*/) {
   if (!links().health().IsLinked(peer)) return;
   peers_.insert_or_assign(peer, Peer{.known_round = round_});
-  std::vector<cluster::TellAudience::Count> counts;
+  std::vector<cluster::TellSubscribers::Count> counts;
   for (const Kind kind : {Kind::kChannel, Kind::kPattern, Kind::kShard}) {
     for (const auto& [name, subscribers] : told_counts_.names(kind))
       counts.push_back({kind, name, subscribers});
@@ -148,7 +148,8 @@ void RemoteSubscribers::PeerDown(cluster::NodeId peer, Now now) {
   EndWaits(now);
 }
 
-void RemoteSubscribers::On(cluster::NodeId from, const cluster::TellAudience& told, Now /*now*/) {
+void RemoteSubscribers::On(cluster::NodeId from, const cluster::TellSubscribers& told,
+                           Now /*now*/) {
   const auto found = peers_.find(from);
   if (found == peers_.end()) return;
   Peer& peer = found->second;
@@ -159,10 +160,10 @@ void RemoteSubscribers::On(cluster::NodeId from, const cluster::TellAudience& to
   for (const auto& [kind, name, subscribers] : told.counts)
     peer.counts.Set(kind, name, subscribers);
   NoteInterestInKeys();
-  if (told.round != 0) links().SendAnyway(from, cluster::AudienceKnown{.round = told.round});
+  if (told.round != 0) links().SendAnyway(from, cluster::SubscribersKnown{.round = told.round});
 }
 
-void RemoteSubscribers::On(cluster::NodeId from, const cluster::AudienceKnown& known, Now now) {
+void RemoteSubscribers::On(cluster::NodeId from, const cluster::SubscribersKnown& known, Now now) {
   const auto found = peers_.find(from);
   if (found == peers_.end() || known.round > round_) return;
   Peer& peer = found->second;
@@ -190,7 +191,7 @@ bool RemoteSubscribers::HasNews() const {
 void RemoteSubscribers::EndTurn(bool /*has_own_replies*/, Now /*now*/) {
   if (!HasNews()) return;
   const PubSub::Changes changes = clients_.pub_sub().TakeChanges();
-  std::vector<cluster::TellAudience::Count> counts;
+  std::vector<cluster::TellSubscribers::Count> counts;
   for (const auto& [kind, name] : changes) {
     const auto subscribers = static_cast<uint32_t>(clients_.pub_sub().SubscriberCount(kind, name));
     if (told_counts_.Set(kind, name, subscribers)) counts.push_back({kind, name, subscribers});
@@ -206,11 +207,11 @@ void RemoteSubscribers::EndTurn(bool /*has_own_replies*/, Now /*now*/) {
 // Sends one message or more. Only the last one asks the peer to confirm the round.
 void RemoteSubscribers::Tell(cluster::NodeId peer, Counts counts, uint64_t round) {
   do {
-    cluster::TellAudience message{.monitors = told_monitors_,
-                                  .tracks = told_tracks_,
-                                  .is_full = told_full_,
-                                  .slow_us = told_slow_us_};
-    for (size_t bytes = 0; !counts.empty() && bytes < kAudienceMessageBytes;
+    cluster::TellSubscribers message{.monitors = told_monitors_,
+                                     .tracks = told_tracks_,
+                                     .is_full = told_full_,
+                                     .slow_us = told_slow_us_};
+    for (size_t bytes = 0; !counts.empty() && bytes < kSubscribersMessageBytes;
          counts = counts.subspan(1))
       bytes += sizeof(Counts::value_type) + message.counts.emplace_back(counts.front()).name.size();
     if (counts.empty()) message.round = round;

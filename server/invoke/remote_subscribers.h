@@ -74,8 +74,8 @@ class RemoteSubscribers final : public TurnPart {
 
   void PeerUp(cluster::NodeId peer, Now now) override;
   void PeerDown(cluster::NodeId peer, Now now) override;
-  void On(cluster::NodeId from, const cluster::TellAudience& told, Now now);
-  void On(cluster::NodeId from, const cluster::AudienceKnown& known, Now now);
+  void On(cluster::NodeId from, const cluster::TellSubscribers& told, Now now);
+  void On(cluster::NodeId from, const cluster::SubscribersKnown& known, Now now);
   void On(cluster::NodeId from, const cluster::Published& published, Now now);
   void Tick(Now now) override { EndWaits(now); }
   int64_t NextDeadline() const override;
@@ -83,7 +83,7 @@ class RemoteSubscribers final : public TurnPart {
   void EndTurn(bool has_own_replies, Now now) override;
 
  private:
-  using Counts = std::span<const cluster::TellAudience::Count>;
+  using Counts = std::span<const cluster::TellSubscribers::Count>;
   // Whose subscribers a client is told.
   enum class Share : uint8_t { kNone, kThisNode, kAllNodes };
   // A linked peer.

@@ -41,7 +41,7 @@ class Traces final : public TurnPart {
 
   // The RemoteSubscribers have to get these two inputs first.
   void PeerDown(cluster::NodeId /*peer*/, Now /*now*/) override { FollowSubscribers(); }
-  void On(cluster::NodeId /*from*/, const cluster::TellAudience& /*told*/, Now /*now*/) {
+  void On(cluster::NodeId /*from*/, const cluster::TellSubscribers& /*told*/, Now /*now*/) {
     FollowSubscribers();
   }
 

@@ -253,7 +253,7 @@ TEST(MessageCodec, FieldsOutOfRangeAreRefused) {
   EXPECT_TRUE(refused(FormerReply{.id = {}, .kept = {4, 4}}));
   EXPECT_TRUE(refused(AskFormer{.id = {}, .actors = {{4, 1, ActorId{}}}}));
   EXPECT_TRUE(refused(AskFormer{.id = {}, .actors = {{kPartitions, 1, ActorId{1}}}}));
-  EXPECT_TRUE(refused(TellAudience{.counts = {{ChannelKind{kChannelKinds}, "news", 1}}}));
+  EXPECT_TRUE(refused(TellSubscribers{.counts = {{ChannelKind{kChannelKinds}, "news", 1}}}));
   EXPECT_TRUE(refused(Monitored{.line = "two\r\n+lines"}));
   EXPECT_TRUE(
       refused(SlowCall{.arguments = std::vector<std::string_view>(SlowCall::kMostArguments + 1)}));

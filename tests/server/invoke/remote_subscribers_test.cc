@@ -23,7 +23,7 @@ Config WithClientPort() {
   return config;
 }
 
-class AudienceOfThree : public testing::Test {
+class SubscribersOfThree : public testing::Test {
  protected:
   // Returns what the client gets without time passing.
   std::string Send(size_t node, std::string_view client, const std::string& lines) {
@@ -38,7 +38,7 @@ class AudienceOfThree : public testing::Test {
   ClusterTester cluster_{3, {}, WithClientPort()};
 };
 
-TEST_F(AudienceOfThree, IsCountedAtEveryNode) {
+TEST_F(SubscribersOfThree, AreCountedAtEveryNode) {
   Send(0, "a", "SUBSCRIBE news\r\nPSUBSCRIBE n*");
   Send(1, "a", "SUBSCRIBE news art\r\nPSUBSCRIBE n* x*");
   Send(1, "b", "SUBSCRIBE news");
@@ -59,7 +59,7 @@ TEST_F(AudienceOfThree, IsCountedAtEveryNode) {
   EXPECT_EQ(cluster_.Run(1, "EXEC"), "1) OK\n2) (integer) 1");
 }
 
-TEST_F(AudienceOfThree, LosesSubscribersThatLeaveAndNodesThatAreCutOff) {
+TEST_F(SubscribersOfThree, GoWhenTheyLeaveOrTheirNodeIsCutOff) {
   for (const char* client : {"a", "b", "c"}) Send(1, client, "SUBSCRIBE news");
   Send(1, "a", "UNSUBSCRIBE");
   EXPECT_EQ(NumSub(0), 2);
@@ -74,7 +74,7 @@ TEST_F(AudienceOfThree, LosesSubscribersThatLeaveAndNodesThatAreCutOff) {
   EXPECT_EQ(NumSub(0), 2);
 }
 
-TEST_F(AudienceOfThree, IsToldInSeveralMessagesIfItIsLarge) {
+TEST_F(SubscribersOfThree, AreToldInSeveralMessagesIfTheyAreMany) {
   const std::string name(60'000, 'n');
   for (int i = 0; i < 10; ++i) Send(1, "a", "SUBSCRIBE " + name + std::to_string(i));
   cluster_.Cut(0, 1);
@@ -82,7 +82,7 @@ TEST_F(AudienceOfThree, IsToldInSeveralMessagesIfItIsLarge) {
   EXPECT_EQ(cluster_.Ask(0, "client", "PUBSUB CHANNELS").elements.size(), 10U);
 }
 
-TEST_F(AudienceOfThree, KnowsOfASubscriberBeforeThatHasItsReply) {
+TEST_F(SubscribersOfThree, AreKnownEverywhereBeforeTheyHaveTheirReply) {
   cluster_.Stall(2);
   EXPECT_EQ(Send(0, "a", "SUBSCRIBE news\r\nPING"), "");
   cluster_.Resume(2);
@@ -90,7 +90,7 @@ TEST_F(AudienceOfThree, KnowsOfASubscriberBeforeThatHasItsReply) {
   EXPECT_EQ(NumSub(2), 1);
 }
 
-TEST_F(AudienceOfThree, SendsNoMessageBeforeTheConfirmationInResp3) {
+TEST_F(SubscribersOfThree, GetNoMessageBeforeTheConfirmationInResp3) {
   Send(0, "a", "HELLO 3");
   cluster_.Stall(2);
   Send(0, "a", "SUBSCRIBE news\r\nBLPOP never 0");
@@ -105,7 +105,7 @@ TEST_F(AudienceOfThree, SendsNoMessageBeforeTheConfirmationInResp3) {
   EXPECT_EQ(pushes[1].elements[2].text, "first");
 }
 
-TEST_F(AudienceOfThree, WaitsForASilentNodeOnceAndNotForLong) {
+TEST_F(SubscribersOfThree, WaitForASilentNodeOnceAndNotForLong) {
   cluster_.Stall(2);
   Send(0, "a", "SUBSCRIBE news");
   Send(0, "gone", "SUBSCRIBE news");
@@ -120,7 +120,7 @@ TEST_F(AudienceOfThree, WaitsForASilentNodeOnceAndNotForLong) {
   EXPECT_EQ(cluster_.at(0).Take("c"), kConfirmed);
 }
 
-TEST_F(AudienceOfThree, AddsUpForClientsThatAskEveryNode) {
+TEST_F(SubscribersOfThree, AddUpForClientsThatAskEveryNode) {
   for (size_t node = 0; node < 3; ++node) {
     Send(node, "a", "SUBSCRIBE news");
     cluster_.at(node).Connect(
