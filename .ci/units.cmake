@@ -14,8 +14,8 @@ set(UNIT_STARTS
   server/blocks/spanning/sp
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
-  server/features/backup/backup_w
-  server/features/transfer/k server/features/transfer/repl
+  server/features/backup/backup_w server/features/bu server/features/op server/features/s
+  server/features/tr server/features/transfer/k server/features/transfer/repl
   server/ops/json server/ops/k server/ops/so server/ops/stream
   server/shell/uv_p
   tests/server/core/j
@@ -47,6 +47,13 @@ function(cartwheel_options_of file source)
   endif()
 endfunction()
 
+# Most features are small, so all of them count as one folder.
+function(cartwheel_folder_of path out)
+  cmake_path(GET path PARENT_PATH folder)
+  string(REGEX REPLACE "(server/features)/.*" "\\1" folder ${folder})
+  set(${out} ${folder} PARENT_SCOPE)
+endfunction()
+
 # Adds sources, given by absolute paths, to a target.
 function(cartwheel_sources target)
   set(units)
@@ -57,10 +64,11 @@ function(cartwheel_sources target)
       cartwheel_options_of(${source} ${source})
       continue()
     endif()
-    cmake_path(GET path PARENT_PATH folder)
+    cartwheel_folder_of(${path} folder)
     set(unit ${folder}/_)
     foreach(start ${UNIT_STARTS})
-      if(start MATCHES "^${folder}/[^/]*$" AND start STRLESS_EQUAL path)
+      cartwheel_folder_of(${start} folder_of_start)
+      if(folder_of_start STREQUAL folder AND start STRLESS_EQUAL path)
         set(unit ${start}_)
       endif()
     endforeach()
