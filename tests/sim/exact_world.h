@@ -8,7 +8,8 @@
 //
 // E1  Exact commands are linearizable.
 // E2  No acknowledged write is lost.
-// E4  A fault pauses a gateway with a majority for less than 500 ms.
+// E4  A fault pauses a gateway with a majority for less than 500 ms. The check allows 50 to
+//     200 ms more, for the time that a client thinks between its calls.
 // E5  A key expires when its last expiry says.
 // E6  A refused write has no effect. An uncertain one comes before its team's next acknowledged
 //     one, or never.
