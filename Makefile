@@ -203,7 +203,7 @@ STEPS ?= 300
 # --model: keys of several slots, damaged disks and cuts that heal link by link, beside a lone node as the model.
 # --order, --spanning: blocks on keys of one team, and of several, under faults that follow each other;
 # --tags: the same while tag rules change;
-# --exact: plain reads and writes at gateways that reach a majority; it passes only with --no-faults so far;
+# --exact: plain reads and writes, which are exact or counted as sloppy; --upgrade: beside the previous protocol;
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)

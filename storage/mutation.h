@@ -72,14 +72,13 @@ enum class Mutation : uint8_t {
   kTellsOnlyLivePages,    // P35: a coordinator is not told of pages that have become empty
   kSkipsChanges,          // P35: a cursor counts changes that are still to come
   kSplitsWithoutHints,    // P11: the parts of a page that is owed are not owed
-  kSkipsThirdOwner,       // L1: W copies are enough
-  kReadsAloneForEver,     // L2: answers do not age
-  kAgesFromAnswer,        // L2: answers age from their arrival, not from the question
-  kReadsClockEarly,       // L2: the owner reads the clock before the request
-  kConfirmsRebuilding,    // L2: an owner that rebuilds answers too
-  kReadsWithoutNews,      // L2: the owner may lack writes that the answers named
-  kConfirmsAnyEpoch,      // L1: answers of other epochs count
-  kSkipsLeaver,           // L1: a move ends before the departing owner has heard of it
+  kSkipsThirdOwner,       // E1: an entry is released while a late owner has a lease
+  kReadsAloneForEver,     // E1: a lease does not end
+  kAgesFromAnswer,        // E1: a lease lasts from the grant's arrival, not from the question
+  kReadsClockEarly,       // E1: the owner reads the clock before the request
+  kConfirmsRebuilding,    // E1: an owner that has lost data grants leases
+  kReadsWithoutNews,      // E1: an owner with a lease may lack the dots that the holder names
+  kConfirmsAnyEpoch,      // E1: a lease outlasts the seal of a move
   kDecidesUnread,         // L5: the decider may lack writes that the other owners know
   kCountsOneSide,         // L5: one of a move's two majorities is enough
   kSaysNoAtOnce,          // L5: a "no" may rest on what only the decider has
@@ -103,30 +102,30 @@ enum class Mutation : uint8_t {
   kTakesNothingBack,       // D2: a former coordinator keeps the effects of its open entries
   kMovesWithoutHandOver,   // D1: a move ends before the former team has handed over
   kKeepsForeignWritesSecret,  // a follower does not tell of the writes of other coordinators
-  kKeepsFirstAttempt,     // P5: a SET that the gateway makes again may stay at the lost coordinator
-  kAppliesAnyEffect,      // a change is made in place whatever items the record has
-  kRunsBeforeCaughtUp,    // a coordinator skips its read before it has caught up in its term
-  kWritesAtAnyOwner,      // a write runs at the owner that is nearest, not at the coordinator
-  kPassesNothingOn,       // a copy from another region stays at the owner that gets it
-  kOwesRegionsNothing,    // a copy that cannot go to another region becomes no hint
-  kWaitsForNoRegion,      // REGIONS is taken for 1
-  kForgetsBeforeRegions,  // a deletion is forgotten once this region's owners have it
-  kDecidesOutsideHome,    // every region decides for the whole cluster
-  kMovesHomeAtOnce,       // a new home decides before it has the decisions of the former one
-  kLogAppliesUnchosen,    // D2: a coordinator applies an entry before it is chosen
-  kLogAppliesAtArrival,   // D2: a follower of five applies an entry at once
-  kLogRetiresWhenChosen,  // D1: an entry leaves the log before a majority applied it
-  kLogAdoptsLongest,      // D1: a candidate adopts the longest log, whatever its term
-  kLogAdoptsOwn,          // D1: a candidate keeps its own log
-  kLogSkipsCatchUp,       // D1: a new coordinator lacks what its voters have applied
-  kLogFollowsOldTerm,     // D2: a follower stores entries against its promise
-  kLogSendsUnstored,      // D2: a coordinator sends an entry that it has not stored
-  kLogCountsLostOwner,    // D1: an owner that has lost data votes at once
-  kLogFollowsAfterLoss,   // D2: an owner that has lost data follows any term
-  kLogIgnoresSeal,        // D2: a candidate need not know of a move that is sealed
-  kLogHandsOverUnsealed,  // D1: a partition is handed over before its seal is chosen
-  kLogKeepsTermAfterMove,  // D1: the new team decides without catching up
-  kLogInheritsNoTerm,      // L6: the new team's terms may be below the old team's
+  kKeepsFirstAttempt,         // E1: a gateway makes a SET again whose first attempt has lasted
+  kAppliesAnyEffect,          // a change is made in place whatever items the record has
+  kRunsBeforeCaughtUp,        // a coordinator skips its read before it has caught up in its term
+  kWritesAtAnyOwner,          // E1: an owner runs a write beside the log instead of relaying it
+  kPassesNothingOn,           // a copy from another region stays at the owner that gets it
+  kOwesRegionsNothing,        // a copy that cannot go to another region becomes no hint
+  kWaitsForNoRegion,          // REGIONS is taken for 1
+  kForgetsBeforeRegions,      // a deletion is forgotten once this region's owners have it
+  kDecidesOutsideHome,        // every region decides for the whole cluster
+  kMovesHomeAtOnce,           // a new home decides before it has the decisions of the former one
+  kLogAppliesUnchosen,        // D2: a coordinator applies an entry before it is chosen
+  kLogAppliesAtArrival,       // D2: a follower of five applies an entry at once
+  kLogRetiresWhenChosen,      // D1: an entry leaves the log before a majority applied it
+  kLogAdoptsLongest,          // D1: a candidate adopts the longest log, whatever its term
+  kLogAdoptsOwn,              // D1: a candidate keeps its own log
+  kLogSkipsCatchUp,           // D1: a new coordinator lacks what its voters have applied
+  kLogFollowsOldTerm,         // D2: a follower stores entries against its promise
+  kLogSendsUnstored,          // D2: a coordinator sends an entry that it has not stored
+  kLogCountsLostOwner,        // D1: an owner that has lost data votes at once
+  kLogFollowsAfterLoss,       // D2: an owner that has lost data follows any term
+  kLogIgnoresSeal,            // D2: a candidate need not know of a move that is sealed
+  kLogHandsOverUnsealed,      // D1: a partition is handed over before its seal is chosen
+  kLogKeepsTermAfterMove,     // D1: the new team decides without catching up
+  kLogInheritsNoTerm,         // L6: the new team's terms may be below the old team's
   kReadsPastHorizon,     // R16: an owner that a majority has given up counts for R when it is back
   kRestoresPastHorizon,  // R16: a comparison restores what an owner behind the horizon still has
   kRemovesExpiredUnheard,  // an expired collection goes though another region may have lifted that
@@ -146,6 +145,14 @@ enum class Mutation : uint8_t {
   kSharesArrayPositions,    // two nodes give the same position to new elements of a JSON array
   kOverlooksLateWrites,     // a write that comes during a comparison drops no reported dots
   kDropsReports,            // any change of the ring drops the owners' reports
+  kGrantsWithoutMargin,     // E1: a grantor counts no longer than the reader
+  kIgnoresEarlierLeases,    // E1: a successor does not wait for the leases of earlier terms
+  kForgetsLeasesAtStart,    // E1: an owner that restarts forgets what it has granted
+  kKeepsRevokedGrants,      // E1: a grant counts though its question came before a revocation
+  kMergesBesideLog,         // E1: the holder does not log what it merges
+  kHidesByOwnClock,         // E5: an owner shows an expiry that is in no entry
+  kSloppyWithoutRelay,      // E3: only a direct way to a majority counts
+  kSloppyAtOnce,            // E3: a gateway does not wait for a majority
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -215,7 +222,6 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "rebuilding",
     "unread-alone",
     "anyepoch",
-    "leaver",
     "unread",
     "oneside",
     "unconfirmed",
@@ -282,6 +288,14 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "shares-array-positions",
     "overlooks-late-writes",
     "drops-reports",
+    "grants-without-margin",
+    "ignores-earlier-leases",
+    "forgets-leases-at-start",
+    "keeps-revoked-grants",
+    "merges-beside-log",
+    "hides-by-own-clock",
+    "sloppy-without-relay",
+    "sloppy-at-once",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

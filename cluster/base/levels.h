@@ -35,6 +35,10 @@ struct Levels {
   // command, so only the client's gateway knows it.
   bool writes_in_home = false;
 
+  // Whether the client wishes to do without a majority. With N=1 one owner is a majority.
+  bool reads_any_owner() const { return r == 1 && n > 1; }
+  bool writes_any_node() const { return w == 1 && n > 1; }
+
   // Returns these levels with N, R, W, PR, PW and DW cut down to `owners`, for a cluster of fewer
   // than N members. A node alone is a cluster with N=1.
   Levels Over(size_t owners) const;

@@ -10,9 +10,9 @@ namespace cartwheel::cluster {
 struct NodeStatistics {
   uint64_t reads = 0;
   uint64_t writes = 0;
-  uint64_t writes_beside_stream = 0;  // writes that needed a WriteQuorum, not just the Stream
-  uint64_t sloppy_writes = 0;         // writes that used a stand-in, or left a hint for an owner
-  uint64_t degraded_reads = 0;        // reads that had to use the answer of a rebuilding replica
+  uint64_t writes_with_quorum = 0;  // writes that needed a WriteQuorum, not just a log
+  uint64_t sloppy_writes = 0;       // writes that used a stand-in, or left a hint for an owner
+  uint64_t degraded_reads = 0;      // reads that had to use the answer of a rebuilding replica
   // "Read your writes" misses: reads in which no answer had a write that the client had seen.
   uint64_t ryw_misses = 0;
   uint64_t failed_reads = 0;
@@ -34,6 +34,7 @@ struct NodeStatistics {
   uint64_t deltas_refused = 0;
   uint64_t changes_in_place = 0;  // deltas of other nodes applied directly to the stored bytes
   uint64_t take_overs = 0;
+  uint64_t passed_over = 0;  // how often entries have stopped waiting for a late follower
   uint64_t writes_taken_back = 0;
 
   void NoteCopy(Refusal refusal) {

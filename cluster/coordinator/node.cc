@@ -8,6 +8,14 @@
 
 namespace cartwheel::cluster {
 
+namespace {
+
+// Its value is one byte: the protocol that all members spoke (ClusterVersion). It is no part of the
+// members' record, which release 0.4 has to read if a member goes back to it.
+constexpr std::string_view kCommonProtocolKey = "common protocol";
+
+}  // namespace
+
 Ownership OwnershipOf(const Ring& ring, NodeId self) {
   Ownership ownership;
   ownership.alone = ring.members().size() == 1;
@@ -28,9 +36,32 @@ Node::Node(Replica& store, Ring ring, const Options& options)
       gossip_(options.self, options.gossip, peers_) {
   gossip_.SetMembers(ring_.members());
   NoteStatus(/*in_cluster=*/true, OwnershipOf(ring_, options_.self));
+  const auto stored = store_.engine().Get(storage::Keyspace::kMeta, kCommonProtocolKey);
+  if (stored && stored->size() == 1) stored_protocol_ = static_cast<uint8_t>(stored->front());
+  peers_.version().Assume(stored_protocol_);
 }
 
 Node::~Node() = default;
+
+void Node::StoreProtocol() {
+  const Protocol common = peers_.version().common();
+  if (common == stored_protocol_ || ring_.members().size() == 1) return;
+  stored_protocol_ = common;
+  store_.engine().PutRemains(storage::Keyspace::kMeta, kCommonProtocolKey,
+                             std::string(1, static_cast<char>(common)));
+  turn_.NoteUncommitted();
+}
+
+// The ways depend on the standings, and this node's standing on its ways.
+void Node::FollowLinks(Time now) {
+  standings_.Look(store_.hints(), now.monotonic_us);
+  if (ways_.Look(now.monotonic_us)) standings_.Look(store_.hints(), now.monotonic_us);
+}
+
+const Ways& Node::ways(Time now) {
+  if (ways_.is_outdated()) FollowLinks(now);
+  return ways_;
+}
 
 void Node::NoteStatus(bool in_cluster, const Ownership& ownership) {
   const auto own = std::ranges::find(ring_.members(), options_.self, &Member::node);
@@ -67,9 +98,9 @@ std::optional<RequestId> Node::BeginRead(const KeyRef& ref, const Levels& levels
 }
 
 std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrite(
-    const KeyRef& ref, const Levels& levels, Time now, bool deletes, bool is_logged) {
+    const KeyRef& ref, const Levels& levels, Time now, bool deletes, WriteWay way) {
   if (is_busy()) return std::unexpected(Busy{});
-  const auto begun = writes_.Begin(ref, levels, now, deletes, is_logged);
+  const auto begun = writes_.Begin(ref, levels, now, deletes, way);
   if (!begun) return std::unexpected(begun.error());
   return *begun;
 }
@@ -98,19 +129,16 @@ std::optional<Node::Event> Node::NextEvent() {
 
 void Node::PeerUp(NodeId peer, Time now) {
   if (!peers_.LinkUp(peer, now.monotonic_us)) return;
-  standings_.PeerUp(peer, store_.hints());
-  leases_.Forget();
+  standings_.PeerUp(peer, store_.hints(), now.monotonic_us);
   repair_.PeerUp(peer, now);
   gossip_.PeerUp(peer, now.monotonic_us);
 }
 
 void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
-  writes_.LeaveStream();
   epochs_.PeerDown(peer);
-  leases_.Forget();
   deferred_.PeerDown(peer);
-  standings_.Look(store_.hints());
+  FollowLinks(now);
   teams_.PeerDown(peer, now);
   FollowTeams(now);
   repair_.PeerDown(peer, now);
@@ -127,7 +155,6 @@ void Node::PeerDown(NodeId peer, Time now) {
 }
 
 void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
-  writes_.LeaveStream();
   for (const Member& member : ring_.members()) {
     const bool stays =
         std::ranges::find(ring.members(), member.node, &Member::node) != ring.members().end();
@@ -143,9 +170,9 @@ void Node::SetRing(Ring ring, const Ownership& ownership, Time now) {
   store_.incarnations().SetOwnership(ownership);
   turn_.NoteUncommitted();
   regions_.RingChanged();
+  ways_.RingChanged();
   teams_.RingChanged(status_.in_cluster, now);
   FollowTeams(now);
-  if (changed.any()) leases_.RingChanged();
   repair_.RingChanged(changed, now);
   RestartMoved(now);
   for (const EpochGate::Parked& parked : epochs_.TakeParked(now)) {
@@ -169,8 +196,7 @@ void Node::OnTime(Time now) {
   for (const NodeId silent : peers_.health().TakeSilenced())
     gossip_.Doubt(silent, now.monotonic_us);
   gossip_.OnTime(now.monotonic_us);
-  leases_.OnTime(now.monotonic_us);
-  standings_.Look(store_.hints());
+  FollowLinks(now);
   teams_.OnTime(now);
   FollowTeams(now);
   turn_.NoteUncommitted(regions_.OnTime(now));
@@ -203,19 +229,17 @@ void Node::WorkInQuiet(Time now) {
   repair_.OnTime(now);
 }
 
-// Call after each input to teams_. Passes the new outcomes of logged writes on to writes_, and
-// drops this node's leases if writes have been taken back.
+// Call after each input to teams_. Passes the new outcomes of logged writes on to writes_.
 void Node::FollowTeams(Time now) {
   std::vector<LogNews::Outcome>& outcomes = teams_.news().outcomes;
   for (const LogNews::Outcome& outcome : outcomes) writes_.On(outcome, now);
   outcomes.clear();
-  const auto taken_back = statistics_.writes_taken_back;
-  if (std::exchange(taken_back_, taken_back) != taken_back) leases_.Forget();
   turn_.NoteUncommitted(teams_.has_work());
 }
 
 void Node::Postpone(int64_t by_us, NodeId node) {
   teams_.Postpone(by_us);
+  if (node == kNoNode) ways_.Postpone(by_us);
   writes_.Postpone(by_us, node);
   reads_.Postpone(by_us, node);
   listings_.Postpone(by_us, node);
@@ -224,20 +248,20 @@ void Node::Postpone(int64_t by_us, NodeId node) {
 int64_t Node::NextDeadline() const {
   if (quiet_.is_wanted() && quiet_.is_now()) return 0;
   const int64_t quiet_work_us = regions_.stream().has_refused() ? 0 : repair_.NextDeadline();
-  return std::min({peers_.NextDeadline(), gossip_.NextDeadline(), leases_.NextDeadline(),
-                   teams_.NextDeadline(), regions_.NextDeadline(),
-                   quiet_.is_wanted() ? INT64_MAX : quiet_work_us, disk_.NextDeadline(),
-                   verifier_.NextDeadline(), writes_.NextDeadline(), reads_.NextDeadline(),
-                   listings_.NextDeadline(), waits_.NextDeadline()});
+  return std::min({peers_.NextDeadline(), gossip_.NextDeadline(), teams_.NextDeadline(),
+                   regions_.NextDeadline(), quiet_.is_wanted() ? INT64_MAX : quiet_work_us,
+                   disk_.NextDeadline(), verifier_.NextDeadline(), writes_.NextDeadline(),
+                   reads_.NextDeadline(), listings_.NextDeadline(), waits_.NextDeadline()});
 }
 
 void Node::BeforeCommit(Time now) {
   repair_.BeforeCommit();
+  StoreProtocol();
   teams_.BeforeCommit(now);
   FollowTeams(now);
   const uint64_t completed = repair_.collector().completed();
   if (std::exchange(completed_, completed) != completed) repair_.TellRebuilding(now);
-  standings_.Look(store_.hints());
+  FollowLinks(now);
 }
 
 // The order matters: writes_ sends the turn's copies before teams_ sends the entries of its logs,
@@ -305,7 +329,7 @@ void Node::Route(NodeId from, const M& message, Time now) {
       On(from, message, now);
     } else {
       HandToTaker(from, message, now, service_, reads_, listings_, waits_, leases_, verifier_,
-                  repair_);
+                  peers_, repair_);
     }
   }
 }
@@ -326,15 +350,8 @@ void Node::On(NodeId from, const ReplicateReply& message, Time now) {
 
 void Node::On(NodeId from, const Stored& message, Time now) {
   const Outbox::Whole whole(peers_.outbox());
-  std::optional<int64_t> last_sent_us;
-  for (const uint64_t id : message.ids) {
-    if (const auto sent_us = writes_.OnStoredInStream(from, RequestId{id}, now)) {
-      last_sent_us = sent_us;
-    } else {
-      Route(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
-    }
-  }
-  if (last_sent_us) peers_.latency().NoteAnswer(from, now.monotonic_us - *last_sent_us);
+  for (const uint64_t id : message.ids)
+    Route(from, ReplicateReply{.id = RequestId{id}, .durable = message.durable}, now);
 }
 
 // Handles several messages that were sent as one unit, such as the copies of an atomic block. The
@@ -378,8 +395,8 @@ void Node::On(NodeId from, const TellHorizons& message, Time now) {
   reads_.FailIn(rebuilding);
 }
 
-void Node::On(NodeId from, const Standing& message, Time) {
-  standings_.On(from, message);
+void Node::On(NodeId from, const Standing& message, Time now) {
+  standings_.On(from, message, now.monotonic_us);
   teams_.LookAtAll();
 }
 
@@ -403,7 +420,6 @@ void Node::On(NodeId from, const Ping& message, Time) {
 
 void Node::On(NodeId from, const Pong& message, Time now) {
   const uint64_t took_us = static_cast<uint64_t>(now.monotonic_us) - message.nonce;
-  if (std::cmp_less(took_us, options_.write.patience_us)) peers_.health().WaitForAgain(from);
   peers_.latency().NoteRoundTrip(from, static_cast<int64_t>(took_us));
   peers_.PingAnswered(from, static_cast<int64_t>(message.nonce));
   repair_.eviction().PingAnswered(from, static_cast<int64_t>(message.nonce));

@@ -86,6 +86,9 @@ class Node {
   const Gossip& gossip() const { return gossip_; }
   Hints& hints() { return store_.hints(); }
   const Standings& standings() const { return standings_; }
+  // The result is up to date.
+  const Ways& ways(Time now);
+  const Ways& ways() const { return ways_; }
   const Routing& routing() const { return routing_; }
   Reads& reads() { return reads_; }
   Writes& writes() { return writes_; }
@@ -118,16 +121,13 @@ class Node {
                                      std::vector<ItemPlace> places = {},
                                      bool needs_majority = false, bool needs_knowledge = false);
   // BeginWrite begins a write. In the same turn the caller then makes the write in the store and
-  // calls Writes::Written. If BeginWrite returns an error, the caller must not make the write.
-  // `deletes` says that the write is a deletion, which nodes with a full disk take too. `is_logged`
-  // says that the write belongs to a decision and goes through the team's log; this node must then
-  // hold the team's term.
+  // calls Writes::Written or Writes::Logged. If BeginWrite returns an error, the caller must not
+  // make the write. `deletes` says that the write is a deletion, which nodes with a full disk take
+  // too.
   struct Busy {};
-  std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(const KeyRef& ref,
-                                                                        const Levels& levels,
-                                                                        Time now,
-                                                                        bool deletes = false,
-                                                                        bool is_logged = false);
+  std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
+      const KeyRef& ref, const Levels& levels, Time now, bool deletes = false,
+      WriteWay way = WriteWay::kSloppy);
   // Begins to list about `count` keys of a database, from the position `from` up to, but not
   // including, `until`. The result also estimates how many keys the whole database has.
   std::optional<RequestId> BeginList(Database database, ScanPlace from, ScanPlace until,
@@ -185,6 +185,8 @@ class Node {
   bool MustWaitForQuiet(const M& message);
   void WorkInQuiet(Time now);
   void FollowTeams(Time now);
+  void FollowLinks(Time now);
+  void StoreProtocol();
   template <typename M>
   void Route(NodeId from, const M& message, Time now);
   void On(NodeId from, const ReplicateReply& message, Time now);
@@ -212,8 +214,8 @@ class Node {
   NodeStatistics statistics_;
   std::optional<bool> was_alone_;  // the value of Ownership::alone at the last SetRing
   bool joins_slots_ = true;
-  uint64_t taken_back_ = 0;  // statistics_.writes_taken_back at the last FollowTeams
-  uint64_t completed_ = 0;   // how many partitions had become complete by the last BeforeCommit
+  Protocol stored_protocol_ = kOldestProtocol;
+  uint64_t completed_ = 0;  // how many partitions had become complete by the last BeforeCommit
   const NodeContext context_{options_.self, store_, ring_,    peers_,     status_,
                              turn_,         quiet_, numbers_, statistics_};
 
@@ -223,19 +225,22 @@ class Node {
   Repair repair_{context_, options_.repair};
   Verifier verifier_{ring_, peers_, repair_.anti_entropy().service(), options_.self,
                      options_.verifier};
-  ReadLeases leases_{store_, ring_, peers_, options_.self, options_.lone_reads};
   Standings standings_{options_.self, ring_, peers_};
-  CoordinatorChoice choice_{options_.self, peers_, repair_.copies(), standings_};
+  CoordinatorChoice choice_{options_.self, ring_, peers_, repair_.copies(), standings_};
+  Ways ways_{options_.self,
+             {ring_, peers_, repair_.copies(), choice_, standings_},
+             options_.teams.timeout_us};
   Teams teams_{
-      {options_.self, store_, ring_, peers_, repair_.copies(), standings_, choice_,
+      {options_.self, store_, ring_, peers_, repair_.copies(), standings_, choice_, ways_,
        repair_.collector(), repair_.anti_entropy(), repair_.delivery(), quiet_, statistics_},
       options_.teams};
+  ReadLeases leases_{store_, ring_, peers_, teams_, options_.self, options_.lone_reads};
   Regions regions_{
       {store_, ring_, peers_, choice_, repair_.collector(), repair_.absences(), repair_.delivery()},
       options_.self,
       options_.regions};
   Routing routing_{context_,
-                   {repair_.copies(), choice_, repair_.collector(), regions_, joins_slots_}};
+                   {repair_.copies(), choice_, ways_, repair_.collector(), regions_, joins_slots_}};
   Reads reads_{context_, routing_, repair_.horizons(), epochs_, options_.read};
   Writes writes_{context_, {routing_, epochs_, repair_, leases_, teams_, regions_}, options_.write};
   Listings listings_{context_, routing_, epochs_, options_.read};

@@ -14,6 +14,7 @@
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -71,7 +72,9 @@ class RegionStream {
             Time now);
   // Passes a copy from another region on to the other owners in this node's region. This replica
   // must have stored the copy in this turn.
-  void PassOn(const Replicate& message, Partition partition, Time now);
+  // It leaves out the holders for which `is_carried` is true.
+  void PassOn(const Replicate& message, Partition partition,
+              const std::function<bool(NodeId)>& is_carried, Time now);
   void Answered(NodeId from, const ReplicateReply& reply, Time now);
   void PeerDown(NodeId peer, Time now);
   void OnTime(Time now);

@@ -38,11 +38,15 @@ void ReplicaService::On(NodeId from, const Replicate& message, Time now) {
   const Partition partition = PartitionOfKey(message.ref.key);
   const auto verdict = parts_.epochs.Admit(from, message, ring_.EpochOf(partition), now);
   if (verdict == EpochGate::Verdict::kParked) return;
+  const uint64_t logged = parts_.teams.logged_merges();
   const Refusal refusal = verdict == EpochGate::Verdict::kStale
                               ? Refusal::kStale
                               : ApplyCopy(from, message, partition, now);
+  const auto is_carried = [&](NodeId peer) {
+    return parts_.teams.logged_merges() != logged && parts_.teams.Carries(partition, peer);
+  };
   if (message.passes_on && refusal == Refusal::kNone)
-    parts_.regions.stream().PassOn(message, partition, now);
+    parts_.regions.stream().PassOn(message, partition, is_carried, now);
   AnswerCopy(from, message.id, partition, refusal);
 }
 

@@ -93,11 +93,40 @@ std::vector<NodeId> Routing::OwnersInOrder(const KeyRef& ref) const {
 }
 
 NodeId Routing::CoordinatorOf(const KeyRef& ref) const {
+  return CoordinatorOf(ref, PartitionOfKey(ref.key));
+}
+
+NodeId Routing::TowardsHolderOf(const KeyRef& ref) const {
   const Partition partition = PartitionOfKey(ref.key);
+  const NodeId coordinator = CoordinatorOf(ref, partition);
+  if (!peers_.version().AllSpeak(kExactProtocol)) return coordinator;
+  const Way way = parts_.ways.To(partition, /*now_us=*/0);
+  const NodeId next = way.via == kNoNode ? coordinator : way.via;
+  return !way.exists || way.lacks_room || peers_.health().IsDoubted(next) ? self_ : next;
+}
+
+NodeId Routing::TowardsHolderOf(const KeyRef& ref, const Levels& levels) const {
+  const auto far = ring_.has_regions()
+                       ? parts_.regions.FarCoordinatorOf(PartitionOfKey(ref.key), levels)
+                       : std::nullopt;
+  return far ? *far : TowardsHolderOf(ref);
+}
+
+NodeId Routing::ReaderOf(const KeyRef& ref) const {
+  const NodeId nearest = NearestOwnerOf(ref);
+  if (nearest == self_ || !peers_.version().AllSpeak(kExactProtocol)) return nearest;
+  const Partition partition = PartitionOfKey(ref.key);
+  const bool may_serve = parts_.ways.To(partition, /*now_us=*/0) == Way() &&
+                         parts_.ways.IsDirectAt(nearest, partition) &&
+                         !peers_.health().IsDoubted(nearest);
+  return may_serve ? nearest : TowardsHolderOf(ref);
+}
+
+NodeId Routing::CoordinatorOf(const KeyRef& ref, Partition partition) const {
   const NodeId chosen = parts_.choice.Of(ring_.teams().Of(partition));
   if (chosen == kNoNode) return NearestOwnerOf(ref, true);
   const auto is_complete = [&](NodeId node) {
-    return TakesCommands(node) && parts_.copies.IsComplete(node, partition);
+    return (node == chosen || TakesCommands(node)) && parts_.copies.IsComplete(node, partition);
   };
   const bool is_best =
       is_complete(chosen) || std::ranges::none_of(ring_.OwnersOf(partition), is_complete);

@@ -10,6 +10,7 @@
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/regions.h"
 #include "cluster/members/copies_known.h"
+#include "cluster/members/ways.h"
 #include "cluster/repair/tombstone_collector.h"
 
 namespace cartwheel::cluster {
@@ -19,6 +20,7 @@ class Routing {
   struct Parts {
     const CopiesKnown& copies;
     const CoordinatorChoice& choice;
+    const Ways& ways;
     const TombstoneCollector& collector;
     const Regions& regions;
     const bool& joins_slots;  // if false, keys of different slots never count as keys of one team
@@ -46,6 +48,14 @@ class Routing {
   // have decides_locally without writes_in_home. Returns this node if the home is needed and cannot
   // be reached.
   NodeId CoordinatorOf(const KeyRef& ref, const Levels& levels) const;
+  // Returns the node to which this node sends an exact command that needs the term of the key's
+  // team: its coordinator, or a member that reaches it. Returns this node if the command has to
+  // wait here.
+  NodeId TowardsHolderOf(const KeyRef& ref) const;
+  // The same, but for the team in the home region where CoordinatorOf names that.
+  NodeId TowardsHolderOf(const KeyRef& ref, const Levels& levels) const;
+  // Returns NearestOwnerOf if that node may serve an exact read, and otherwise TowardsHolderOf.
+  NodeId ReaderOf(const KeyRef& ref) const;
   // Whether this node is the one node of the cluster that acts on an event which happens at every
   // owner of the key, such as its expiry. So the event is announced only once. While the home
   // cannot be reached, each other region has such a node too.
@@ -78,6 +88,7 @@ class Routing {
   std::vector<NodeId> Healthy() const;
 
  private:
+  NodeId CoordinatorOf(const KeyRef& ref, Partition partition) const;
   void SortForReads(TeamId& owners) const;
   bool TakesCommands(NodeId node) const {
     return IsHealthy(node) && peers_.status().PhaseOf(node) != PeerPhase::kStops;

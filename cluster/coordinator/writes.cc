@@ -15,6 +15,9 @@ namespace cartwheel::cluster {
 
 namespace {
 
+constexpr WriteOutcome kNoMajorityHasIt{
+    .kind = WriteOutcome::Kind::kUncertain, .level = Level::kPW, .reached = 1, .needed = 2};
+
 // Whether a holder of the partition is gone, that is, declared dead. Fewer than a majority of the
 // owners may be left then. So the quorum of a decision asks for no majority, and leaves it to the
 // team's log to wait for enough owners.
@@ -58,27 +61,27 @@ Writes::Writes(const NodeContext& context, const Parts& parts, const WriteQuorum
       leases_(parts.lone_reads),
       teams_(parts.teams),
       regions_(parts.regions),
-      options_(options),
-      stream_(ring_, peers_, leases_, self_, options_) {}
+      options_(options) {}
 
 // ---- beginning and end
 
 std::expected<RequestId, WriteOutcome> Writes::Begin(const KeyRef& ref, const Levels& levels,
-                                                     Time now, bool deletes, bool is_logged) {
-  if (!regions_.AreAwaited(levels)) return BeginInRegion(ref, levels, now, deletes, is_logged);
+                                                     Time now, bool deletes, WriteWay way) {
+  if (way == WriteWay::kProbe) return numbers_.Take();
+  if (!regions_.AreAwaited(levels)) return BeginInRegion(ref, levels, now, deletes, way);
   const Partition partition = PartitionOfKey(ref.key);
   if (const auto refusal = regions_.RefusalOf(partition, levels)) {
     ++statistics_.refused_writes;
     return std::unexpected(*refusal);
   }
-  const auto begun = BeginInRegion(ref, levels, now, deletes, is_logged);
+  const auto begun = BeginInRegion(ref, levels, now, deletes, way);
   if (begun) regions_.Await(*begun, partition, levels, options_.deadline_us, now);
   return begun;
 }
 
 std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
                                                              const Levels& levels, Time now,
-                                                             bool deletes, bool is_logged) {
+                                                             bool deletes, WriteWay way) {
   // A node with a full disk refuses all writes but deletions. Other writes are routed to such a
   // node only if no other node could coordinate them.
   if (routing_.IsFull(self_) && !deletes) {
@@ -93,18 +96,12 @@ std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
   }
   const Partition partition = PartitionOfKey(ref.key);
 
-  if (const auto goal = stream_.GoalOf(partition, levels, is_logged)) {
+  const bool is_logged = way == WriteWay::kEntry;
+  if (is_logged && NeedsOnlyLog(partition, levels)) {
     ++statistics_.writes;
-    Stream::Write& write = stream_.Add(numbers_.Take(), ref);
-    write.goal = *goal;
-    write.partition = partition;
-    write.levels = levels;
-    write.is_logged = is_logged;
-    write.deletes = deletes;
-    write.sent_us = now.monotonic_us;
-    return write.id;
+    return numbers_.Take();
   }
-  const Candidates candidates = CandidatesFor(partition, levels, deletes);
+  const Candidates candidates = CandidatesFor(partition, levels, deletes, is_logged);
   WriteQuorum::Options options = options_;
   options.needs_majority = is_logged && !HasGoneOwner(ring_, partition);
   auto request = std::make_unique<Request>(self_, candidates, levels, options, now.monotonic_us);
@@ -114,9 +111,16 @@ std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
     return std::unexpected(*outcome);
   }
   ++statistics_.writes;
-  ++statistics_.writes_beside_stream;
+  ++statistics_.writes_with_quorum;
   request->deletes = deletes;
   return Add(numbers_.Take(), std::move(request), ref, partition).id;
+}
+
+bool Writes::NeedsOnlyLog(Partition partition, const Levels& levels) {
+  const size_t owners = ring_.OwnersOf(partition).size();
+  return levels.dw == 0 && !ring_.has_regions() && !ring_.IsMoving(partition) &&
+         std::min<size_t>(std::max(levels.w, levels.pw), owners) <= MajorityOf(owners) &&
+         teams_.CarriesToAll(partition);
 }
 
 Writes::Request& Writes::Add(RequestId id, std::unique_ptr<Request> request, const KeyRef& ref,
@@ -129,16 +133,17 @@ Writes::Request& Writes::Add(RequestId id, std::unique_ptr<Request> request, con
   return table_.Add(id, std::move(request));
 }
 
-Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& levels,
-                                         bool deletes) const {
+Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& levels, bool deletes,
+                                         bool is_logged) const {
   Candidates candidates;
+  const bool awaits_all = !is_logged && leases_.AwaitsAll(partition, levels);
   const size_t holders = ring_.HoldersOf(partition).size();
   size_t at = 0;
   for (const NodeId node : ring_.PreferenceList(partition)) {
     const bool healthy = routing_.IsHealthy(node) && (deletes || !routing_.IsFull(node));
     Candidate candidate{.node = node, .owner = at < holders, .healthy = healthy};
     if (candidate.owner) candidate.quorums = ring_.QuorumsOf(partition, at);
-    candidate.awaited = candidate.owner && healthy && leases_.Awaits(node, partition, levels);
+    candidate.awaited = candidate.owner && healthy && awaits_all && !late_owners_.contains(node);
     candidate.given_up = candidate.owner && !healthy && repair_.absences().IsGivenUp(node);
     candidates.push_back(candidate);
     ++at;
@@ -148,104 +153,89 @@ Writes::Candidates Writes::CandidatesFor(Partition partition, const Levels& leve
 
 void Writes::Written(RequestId id, const Effect& effect, Block block, Time now) {
   turn_.NoteUncommitted();
-  const Stream::Write* const write = stream_.Find(id);
-  const Request* const request = write == nullptr ? table_.Find(id) : nullptr;
-  storage::Check(write != nullptr || request != nullptr,
+  Request* const request = table_.Find(id);
+  storage::Check(request != nullptr && !request->is_logged,
                  "a write is made in the turn of its beginning");
-  const bool is_logged = write != nullptr ? write->is_logged : request->is_logged;
-  const Partition partition = write != nullptr ? write->partition : request->partition;
-  const KeyRef ref =
-      write != nullptr ? KeyRef{write->database, stream_.BytesOf(write->key)} : request->ref();
-  // If a block writes several keys and is not logged, whole copies are sent where there are any. A
-  // replica checks ahead only the deltas that are made in place. If it refused another one, it
-  // would have only a part of the block.
-  const bool sends_delta = effect.is_in_place || is_logged || !block.writes_several;
+  // If a block writes several keys, whole copies are sent where there are any. A replica checks
+  // ahead only the deltas that are made in place. If it refused another one, it would have only a
+  // part of the block.
+  const bool sends_delta = effect.is_in_place || !block.writes_several;
   const std::string_view delta = sends_delta ? std::string_view(effect.delta) : std::string_view();
-  if (is_logged) {
-    teams_.Add(partition, id, ref, effect, delta, now);
-  } else {
-    written_.push_back(id);
-    if (!effect.dots.empty()) teams_.NoteWrite(partition, self_);
-    if (ring_.has_regions()) regions_.Written(id, ref, effect, delta, now);
-  }
-  WrittenInRegion(id, effect, delta, block, now);
+  written_.push_back(id);
+  if (!effect.dots.empty()) teams_.NoteOwnWrite(request->partition, request->ref(), effect);
+  if (ring_.has_regions()) regions_.Written(id, request->ref(), effect, delta, now);
+  KeepEffect(*request, effect, delta, block, now);
 }
 
-void Writes::WrittenInRegion(RequestId id, const Effect& effect, std::string_view delta,
-                             Block block, Time now) {
-  if (Stream::Write* const write = stream_.Find(id)) {
-    if (effect.copy.size() + delta.size() <= Stream::kMostCopyBytes) {
-      stream_.SetCopy(*write, effect.dots, effect.copy, delta);
-      write->pages = effect.pages;
-      write->block = block.id;
-      write->is_in_place = effect.is_in_place;
-      return;
-    }
-    TakeFromStream(*write);
-  }
-  Request* const request = table_.Find(id);
-  if (request == nullptr) return;
-  request->dots = effect.dots;
-  request->copy = spare_copies_.Take();
-  request->copy = effect.copy;
-  request->delta = delta;
-  request->written_pages = effect.pages;
-  request->block = block.id;
-  request->is_in_place = effect.is_in_place;
+void Writes::Logged(RequestId id, Partition partition, const KeyRef& ref, const Effect& effect,
+                    Block block, Time now) {
+  turn_.NoteUncommitted();
+  Request* const request = table_.size() == 0 ? nullptr : table_.Find(id);
+  teams_.Add(partition, {id, ref, effect, request != nullptr}, now);
+  request == nullptr ? void(++only_logged_)
+                     : KeepEffect(*request, effect, effect.delta, block, now);
+}
 
-  const WriteQuorum& quorum = request->quorum;
-  if (quorum.wants_durable()) store_.SyncNextCommit();
+void Writes::KeepEffect(Request& request, const Effect& effect, std::string_view delta, Block block,
+                        Time now) {
+  request.dots = effect.dots;
+  request.copy = spare_copies_.Take();
+  request.copy = effect.copy;
+  request.delta = delta;
+  request.written_pages = effect.pages;
+  request.block = block.id;
+  request.is_in_place = effect.is_in_place;
+  const WriteQuorum& quorum = request.quorum;
+  if (quorum.wants_durable() && !request.is_logged) store_.SyncNextCommit();
   const NodeId owner = quorum.local_hint_for();
   if (owner == kNoNode) return;
   // This node is no owner, and stands in for `owner`. So it stores a hint that brings its copy to
   // that owner later.
-  request->sloppy = true;
-  AddHint(owner, *request, now);
+  request.sloppy = true;
+  AddHint(owner, request, now);
   repair_.delivery().Wake(now.monotonic_us);
 }
 
 // ---- logged writes
 
+// The turn's commit stores that an entry is released. Until then its keys are open on the disk.
 void Writes::On(const LogNews::Outcome& outcome, Time now) {
   using Kind = LogNews::Outcome::Kind;
-  Stream::Write* const write = stream_.Find(outcome.write);
-  Request* request = write == nullptr ? table_.Find(outcome.write) : nullptr;
-  if (write == nullptr && (request == nullptr || request->quorum.outcome())) return;
-  if (outcome.kind == Kind::kChosen) {
-    turn_.NoteUncommitted();
-    written_.push_back(outcome.write);
-    if (request != nullptr && request->quorum.wants_durable()) store_.SyncNextCommit();
-    if (ring_.has_regions()) SendToRegions(outcome.write, now);
+  turn_.NoteUncommitted();
+  if (!outcome.has_quorum) {
+    outcomes_.push_back({outcome.write,
+                         outcome.kind == Kind::kReleased ? WriteOutcome()
+                         : outcome.kind == Kind::kTakenBack
+                             ? kNoMajorityHasIt
+                             : WriteOutcome{.kind = WriteOutcome::Kind::kNotStored},
+                         outcome.is_everywhere});
     return;
   }
-  if (write != nullptr) request = &TakeFromStream(*write);
+  Request* const request = table_.Find(outcome.write);
+  if (request == nullptr || request->quorum.outcome()) return;
   if (outcome.kind == Kind::kTakenBack) return GiveUp(*request);
-  request->quorum.LocalFailed();
-  Pump(*request, now);
+  if (outcome.kind == Kind::kNotStored) {
+    request->quorum.LocalFailed();
+    return Pump(*request, now);
+  }
+  request->has_receipts = outcome.has_receipts && !request->quorum.wants_durable();
+  written_.push_back(outcome.write);
+  if (request->quorum.wants_durable()) store_.SyncNextCommit();
+  if (ring_.has_regions()) SendToRegions(*request, now);
 }
 
-void Writes::SendToRegions(RequestId id, Time now) {
+void Writes::SendToRegions(const Request& request, Time now) {
   Effect effect;
-  if (const Stream::Write* const write = stream_.Find(id)) {
-    effect.dots = write->dots;
-    effect.copy = stream_.BytesOf(write->copy);
-    effect.is_in_place = write->is_in_place;
-    effect.pages = write->pages;
-    return regions_.Written(id, {write->database, stream_.BytesOf(write->key)}, effect,
-                            stream_.BytesOf(write->delta), now);
-  }
-  const Request& request = *table_.Find(id);
   effect.dots = request.dots;
   effect.copy = request.copy;
   effect.is_in_place = request.is_in_place;
   effect.pages = request.written_pages;
-  regions_.Written(id, request.ref(), effect, request.delta, now);
+  regions_.Written(request.id, request.ref(), effect, request.delta, now);
 }
 
 void Writes::On(const LogNews::Receipt& receipt, Time now) {
-  if (receipt.is_applied && OnStoredInStream(receipt.follower, receipt.write, now)) return;
   const Request* const request = table_.Find(receipt.write);
-  if (request != nullptr && !request->is_sent) return;  // the write has been given up
+  if (request != nullptr && !(request->is_sent && request->has_receipts)) return;
   On(receipt.follower,
      {.id = receipt.write, .refusal = receipt.is_applied ? Refusal::kNone : Refusal::kNeedsWhole},
      now);
@@ -253,7 +243,6 @@ void Writes::On(const LogNews::Receipt& receipt, Time now) {
 
 void Writes::Abandon(RequestId id) {
   regions_.waits().Abandon(id);
-  if (Stream::Write* const write = stream_.Find(id)) return stream_.Remove(*write);
   table_.Erase(id);
 }
 
@@ -267,8 +256,12 @@ std::optional<WriteDone> Writes::TakeDone() {
 }
 
 std::optional<WriteDone> Writes::TakeDoneInRegion() {
-  if (const auto write = stream_.TakeAcknowledged())
-    return WriteDone{write->id, {}, write->is_everywhere};
+  if (reported_ < committed_) {
+    --only_logged_;
+    statistics_.uncertain_writes +=
+        outcomes_[reported_].outcome.kind == WriteOutcome::Kind::kUncertain;
+    return outcomes_[reported_++];
+  }
   if (Request* const last = table_.TakeLastReported()) RemoveIfOver(*last);
   const Request* const request = table_.TakeDone();
   if (request == nullptr) return std::nullopt;
@@ -288,9 +281,14 @@ void Writes::RemoveIfOver(Request& request) {
 
 void Writes::Committed(bool committed, bool durable, Time now) {
   loaded_.Trim();
+  for (WriteDone& done : std::span(outcomes_).subspan(committed_)) {
+    if (!committed && done.outcome == WriteOutcome()) done = {done.id, kNoMajorityHasIt};
+  }
+  outcomes_.erase(outcomes_.begin(),
+                  outcomes_.begin() + static_cast<ptrdiff_t>(std::exchange(reported_, 0)));
+  committed_ = outcomes_.size();
   const std::span<const RequestId> written = written_;
   const auto block_of = [this](RequestId id) -> uint64_t {
-    if (const Stream::Write* const write = stream_.Find(id)) return write->block;
     const Request* const request = table_.Find(id);
     return request == nullptr ? 0 : request->block;
   };
@@ -302,7 +300,6 @@ void Writes::Committed(bool committed, bool durable, Time now) {
     at = end;
   }
   written_.clear();
-  stream_.Trim();
   table_.DropNeedlessDeadlines();
 }
 
@@ -313,12 +310,7 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
   std::optional<Outbox::Whole> whole;
   if (written.size() > 1) whole.emplace(peers_.outbox());
   for (const RequestId id : written) {
-    Stream::Write* const write = stream_.Find(id);
-    if (write != nullptr && committed) {
-      SendStreamed(*write, now);
-      continue;
-    }
-    Request* const request = write != nullptr ? &TakeFromStream(*write) : table_.Find(id);
+    Request* const request = table_.Find(id);
     if (request == nullptr || request->quorum.outcome()) continue;
     // The commit that has failed would have stored that the write's entry is chosen. On the disk
     // its keys are still open, so the write ends as uncertain.
@@ -342,82 +334,6 @@ void Writes::SendCopies(std::span<const RequestId> written, bool committed, bool
       std::string().swap(request->copy);
     Pump(*request, now);
   }
-}
-
-// ---- the stream
-
-void Writes::SendStreamed(Stream::Write& write, Time now) {
-  const Stream::Owners unsent = stream_.Send(write, now.monotonic_us);
-
-  if (unsent == 0 || write.has_ended) return;
-  Request& request = TakeFromStream(write);
-  const auto owners = ring_.OwnersOf(request.partition);
-  for (size_t i = 0; i < owners.size(); ++i) {
-    if (((unsent >> i) & 1) != 0) request.quorum.Lost(owners[i], now.monotonic_us);
-  }
-  Pump(request, now);
-}
-
-std::optional<int64_t> Writes::OnStoredInStream(NodeId from, RequestId id, Time now) {
-  Stream::Write* const write = stream_.Find(id);
-  if (write == nullptr) return std::nullopt;
-  const int64_t sent_us = write->sent_us;
-  StoredStreamed(*write, from, now);
-  return sent_us;
-}
-
-void Writes::StoredStreamed(Stream::Write& write, NodeId node, Time now) {
-  if (stream_.IsInTime(write, now.monotonic_us)) peers_.health().WaitForAgain(node);
-  stream_.Stored(write, node, now.monotonic_us);
-}
-
-// Takes the write out of the stream, and returns a request with a WriteQuorum for it. The quorum is
-// made as if it had existed since the write began, when all owners were well. It then gets the
-// acknowledgements that the stream has received.
-Writes::Request& Writes::TakeFromStream(Stream::Write& write) {
-  ++statistics_.writes_beside_stream;
-  const auto is_in = [](Stream::Owners owners, size_t i) { return ((owners >> i) & 1) != 0; };
-  const auto owners = ring_.OwnersOf(write.partition);
-  Candidates candidates = CandidatesFor(write.partition, write.levels, write.deletes);
-  for (size_t i = 0; i < owners.size(); ++i) {
-    candidates[i].healthy = true;
-    candidates[i].awaited = is_in(write.goal.awaited, i);
-  }
-  WriteQuorum::Options options = options_;
-  options.needs_majority = write.is_logged;
-  Request& request = Add(
-      write.id, std::make_unique<Request>(self_, candidates, write.levels, options, write.sent_us),
-      {write.database, stream_.BytesOf(write.key)}, write.partition);
-  request.is_logged = write.is_logged;
-  request.dots = write.dots;
-  request.copy = stream_.BytesOf(write.copy);
-  request.written_pages = write.pages;
-
-  request.is_in_place = write.is_in_place;
-
-  request.is_sent = write.is_sent;
-  request.block = write.block;
-  request.deletes = write.deletes;
-  if (write.is_acknowledged) request.stage = RequestHead::Stage::kReported;
-  stream_.Remove(write);
-  if (!write.is_sent) {
-    request.delta = stream_.BytesOf(write.delta);
-    return request;
-  }
-  WriteQuorum& quorum = request.quorum;
-  quorum.LocalStored(/*durable=*/false, write.sent_us);
-  for (size_t i = 0; i < owners.size(); ++i) {
-    if (!is_in(write.goal.missing, i)) quorum.Acknowledged(owners[i], false, write.reached_us);
-  }
-  quorum.TakeOutputs();  // the stream has already done what the outputs ask for
-  storage::Check(quorum.outcome().has_value() == write.is_acknowledged,
-                 "the stream and a quorum agree on when a write is acknowledged");
-  table_.Schedule(request);
-  return request;
-}
-
-void Writes::LeaveStream() {
-  for (const RequestId id : stream_.All()) TakeFromStream(*stream_.Find(id));
 }
 
 // ---- what a quorum asks for
@@ -447,7 +363,7 @@ void Writes::PerformOutputs(Request& request, Time now) {
         peers_.health().MissedIfUnheard(hint->owner, request.began_us, options_.rpc_timeout_us,
                                         now.monotonic_us);
       } else if (const auto* passed = std::get_if<WriteQuorum::PassOver>(&output)) {
-        leases_.PassOver(passed->owner);
+        late_owners_.insert(passed->owner);
       } else {
         const auto& outcome = std::get<WriteOutcome>(output);
         if (outcome.kind == WriteOutcome::Kind::kUncertain) ++statistics_.uncertain_writes;
@@ -476,8 +392,7 @@ Replicate Writes::HeadOf(const Request& request, const WriteQuorum::Send& send) 
 // write. Later sends, and all sends to stand-ins, are left to SendRecord.
 bool Writes::SendCopy(const Request& request, const WriteQuorum::Send& send) {
   if (request.is_sent || send.hint_for != kNoNode) return SendRecord(request, send);
-  if (request.is_logged && request.attempt == 0 && !request.quorum.wants_durable() &&
-      teams_.Carries(request.partition, send.node))
+  if (request.has_receipts && request.attempt == 0 && teams_.Carries(request.partition, send.node))
     return true;
   Replicate message = HeadOf(request, send);
   message.is_in_place = request.is_in_place;
@@ -562,16 +477,6 @@ void Writes::AddHint(NodeId owner, const Request& request, Time now) {
 // ---- answers, links, owners and time
 
 void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
-  if (Stream::Write* const write = stream_.Find(message.id)) {
-    if (message.refusal == Refusal::kNone) {
-      if (ring_.Owns(from, write->partition))
-        peers_.status().LearnActor(from, write->partition, message.actor);
-      peers_.latency().NoteAnswer(from, now.monotonic_us - write->sent_us);
-      return StoredStreamed(*write, from, now);
-    }
-    TakeFromStream(*write);
-  }
-
   Request* const request = table_.FindByWire(message.id);
   if (request == nullptr) {
     if (message.refusal == Refusal::kStale) epochs_.NoteAhead(from);
@@ -589,7 +494,7 @@ void Writes::On(NodeId from, const ReplicateReply& message, Time now) {
   }
 
   if (message.refusal == Refusal::kNone) {
-    if (quorum.IsInTime(now.monotonic_us)) peers_.health().WaitForAgain(from);
+    if (quorum.IsInTime(now.monotonic_us)) late_owners_.erase(from);
     peers_.latency().NoteAnswer(from, now.monotonic_us - request->began_us);
     quorum.Acknowledged(from, message.durable, now.monotonic_us);
   } else if (message.refusal != Refusal::kNeedsWhole || !SendCopy(*request, {from, kNoNode})) {
@@ -627,9 +532,10 @@ void Writes::Restart(Request& request, Time now) {
       return GiveUp(request);
   }
   request.BeginAttempt(ring_.EpochOf(request.partition));
-  quorum.Restart(self_, CandidatesFor(request.partition, quorum.levels(), request.deletes),
-                 now.monotonic_us);
-  if (request.is_logged && !request.is_sent) return;  // its entry is not chosen yet
+  quorum.Restart(
+      self_, CandidatesFor(request.partition, quorum.levels(), request.deletes, request.is_logged),
+      now.monotonic_us);
+  if (request.is_logged && !request.is_sent) return;  // its entry is not released yet
   if (const NodeId owner = quorum.local_hint_for(); owner != kNoNode) Owe(owner, request, now);
   Pump(request, now);
 }
@@ -641,7 +547,6 @@ void Writes::GiveUp(Request& request) {
 }
 
 void Writes::OnTime(Time now) {
-  for (const RequestId id : stream_.TakeLate(now.monotonic_us)) TakeFromStream(*stream_.Find(id));
   while (Request* const request = table_.TakeDue(now.monotonic_us)) {
     request->quorum.OnTime(now.monotonic_us);
     Pump(*request, now);
@@ -649,12 +554,11 @@ void Writes::OnTime(Time now) {
 }
 
 void Writes::Postpone(int64_t by_us, NodeId node) {
-  stream_.Postpone(by_us, node);
   table_.Postpone(by_us, node);
 }
 
 int64_t Writes::NextDeadline() const {
-  return std::min(stream_.NextDeadline(), table_.NextDeadline());
+  return table_.NextDeadline();
 }
 
 }  // namespace cartwheel::cluster

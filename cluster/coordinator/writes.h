@@ -1,14 +1,15 @@
-// Runs the writes that this node coordinates. While all owners are well, a write is in the Stream.
-// Otherwise, or when an owner is late, the write gets a WriteQuorum, which finds stand-ins and
-// leaves hints. If the owners of its partition change, a write is sent again, and the earlier
-// answers no longer count.
+// Runs the writes that this node coordinates, from their commit here to their outcome.
 //
-// A copy leaves only after the turn's commit has stored the write here. The write of a decision is
-// *logged*: the log of its team takes it to the other owners. Once its entry is chosen, it goes on
-// like any write: it waits for its levels, and is sent to the owners that the log has not reached
-// and to other regions.
+// An exact write is part of an entry in its team's log, and ends when that entry is released. While
+// all owners are well it needs nothing else. A WriteQuorum follows it from its release on if it
+// needs stand-ins, more copies than a majority, DW, or other regions.
+//
+// A sloppy write has only a WriteQuorum, and its copies leave after the turn's commit. If the
+// owners of its partition change, a write with a quorum is sent again, and the earlier answers no
+// longer count.
 #pragma once
 
+#include <boost/container/flat_set.hpp>
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <expected>
@@ -27,11 +28,16 @@
 #include "cluster/coordinator/repair.h"
 #include "cluster/coordinator/request_table.h"
 #include "cluster/coordinator/routing.h"
-#include "cluster/coordinator/stream.h"
 #include "cluster/coordinator/write_quorum.h"
 #include "cluster/decision/teams.h"
 
 namespace cartwheel::cluster {
+
+enum class WriteWay : uint8_t {
+  kSloppy,
+  kEntry,  // this node must hold the term of the key's team
+  kProbe,  // the same for a command that changes nothing, and only waits for the entry's release
+};
 
 struct WriteDone {
   RequestId id{};
@@ -60,28 +66,24 @@ class Writes {
 
   // Begins a write, or returns why it is refused. Node::BeginWrite describes the arguments.
   std::expected<RequestId, WriteOutcome> Begin(const KeyRef& ref, const Levels& levels, Time now,
-                                               bool deletes, bool is_logged);
-  // Call this after making the write in the store, in the same turn as Begin. For a probe, `effect`
-  // has neither a copy nor dots: the reply of a probe only has to wait for the earlier writes.
+                                               bool deletes, WriteWay way);
+  // Call one of these after making the write in the store, in the same turn as Begin: Written for a
+  // sloppy write, and Logged for the others.
   void Written(RequestId id, const Effect& effect, Block block, Time now);
+  void Logged(RequestId id, Partition partition, const KeyRef& ref, const Effect& effect,
+              Block block, Time now);
   // Call this in place of Written if there turns out to be nothing to write. It ends the write.
   void Abandon(RequestId id);
   std::optional<WriteDone> TakeDone();
-  size_t size() const { return table_.size() + stream_.size(); }
-
-  // Whether a plain write to the partition with these levels would be in the stream. That needs all
-  // owners to be well, this node to be one of them, no DW, and no move of the partition.
-  bool Streams(Partition partition, const Levels& levels) const {
-    return status_.in_cluster && stream_.GoalOf(partition, levels, /*is_logged=*/false).has_value();
-  }
+  size_t size() const { return table_.size() + only_logged_; }
   // Whether a write that has changed the partition may still be under way to some owner.
   bool MayHaveAnyOf(Partition partition) const {
-    return table_.size() > 0 || stream_.HasAnyOf(partition);
+    return table_.size() > 0 || (only_logged_ > 0 && teams_.UnreleasedIn(partition));
   }
   // HaveEnded says whether all writes that began before the Mark have their outcome in this region.
   RequestId Mark() { return numbers_.Take(); }
   bool HaveEnded(RequestId mark) const {
-    return !stream_.HasWaitingBefore(mark) && !table_.HasWaitingBefore(mark);
+    return !teams_.HasWriteBefore(mark) && !table_.HasWaitingBefore(mark);
   }
   // Whether writes of this turn have copies that Committed is still going to send.
   bool has_unsent_copies() const { return !written_.empty(); }
@@ -91,12 +93,6 @@ class Writes {
   void On(const LogNews::Receipt& receipt, Time now);
   // Sends the records that had to wait for a moment in which no key is open (quiet.h).
   void OnQuiet(Time now);
-  // Notes that `from` has stored the copy of the write `id`. Returns the time at which that copy
-  // was sent. Returns nullopt, and does nothing, if the write is not in the stream.
-  std::optional<int64_t> OnStoredInStream(NodeId from, RequestId id, Time now);
-  // Moves every write from the stream to a WriteQuorum. Call this before the owners or the links to
-  // them change, since the stream assumes that both stay the same.
-  void LeaveStream();
   void PeerDown(NodeId peer, Time now);
   void RingChanged(Time now);
   void OnTime(Time now);
@@ -126,24 +122,24 @@ class Writes {
     PageRanges written_pages;
     bool is_in_place = false;  // the delta is to be made in place (delta.h); `copy` is empty then
     bool is_logged = false;
+    bool has_receipts = false;  // the log is going to say which followers have it
     bool is_sent = false;
     bool deletes = false;  // the write is a deletion, which nodes with a full disk take too
     bool sloppy = false;   // some owner's copy has gone to a stand-in, or has got a hint
   };
 
+  bool NeedsOnlyLog(Partition partition, const Levels& levels);
   std::expected<RequestId, WriteOutcome> BeginInRegion(const KeyRef& ref, const Levels& levels,
-                                                       Time now, bool deletes, bool is_logged);
+                                                       Time now, bool deletes, WriteWay way);
   Request& Add(RequestId id, std::unique_ptr<Request> request, const KeyRef& ref,
                Partition partition);
-  Candidates CandidatesFor(Partition partition, const Levels& levels, bool deletes) const;
-  void WrittenInRegion(RequestId id, const Effect& effect, std::string_view delta, Block block,
-                       Time now);
-  void SendToRegions(RequestId id, Time now);
+  Candidates CandidatesFor(Partition partition, const Levels& levels, bool deletes,
+                           bool is_logged) const;
+  void KeepEffect(Request& request, const Effect& effect, std::string_view delta, Block block,
+                  Time now);
+  void SendToRegions(const Request& request, Time now);
   std::optional<WriteDone> TakeDoneInRegion();
   void SendCopies(std::span<const RequestId> written, bool committed, bool durable, Time now);
-  void SendStreamed(Stream::Write& write, Time now);
-  void StoredStreamed(Stream::Write& write, NodeId node, Time now);
-  Request& TakeFromStream(Stream::Write& write);
   void Pump(Request& request, Time now);
   void PerformOutputs(Request& request, Time now);
   Replicate HeadOf(const Request& request, const WriteQuorum::Send& send) const;
@@ -172,7 +168,14 @@ class Writes {
   Teams& teams_;
   Regions& regions_;
   WriteQuorum::Options options_;
-  Stream stream_;
+  size_t only_logged_ = 0;  // the writes under way that have no Request
+  // The outcomes of such writes. Those from `reported_` on are not taken yet, and those from
+  // `committed_` on are final only after this turn's commit.
+  std::vector<WriteDone> outcomes_;
+  size_t reported_ = 0;
+  size_t committed_ = 0;
+  // The owners for which sloppy writes do not wait, until they answer one in time.
+  boost::container::flat_set<NodeId> late_owners_;
   RequestTable<Request> table_;
   std::vector<RequestId> written_;  // the writes whose copies are sent after this turn's commit
   // The sends that wait for OnQuiet, each with the wire_id() of its request.

@@ -1,60 +1,87 @@
-// Remembers which writes are in each entry of a coordinator's log. The log only knows up to which
-// entry it is chosen or applied. This class turns that into news of the single writes (LogNews).
+// Remembers which writes are in each entry of the holder's log, and which followers have them. The
+// log only knows indexes. This class turns these into news of the single writes (LogNews), and
+// names the entries that a follower has missed.
 #pragma once
 
 #include <boost/container/flat_map.hpp>
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <string>
+#include <vector>
 
 #include "cluster/decision/team_context.h"
+#include "cluster/team/team_log.h"
 
 namespace cartwheel::cluster {
 
 class CarriedWrites {
  public:
-  // `news` must outlive this object.
-  explicit CarriedWrites(LogNews& news) : news_(news) {}
+  // Is called with a follower, and the names of an entry that the log has not brought to it.
+  using OnMissed = std::function<void(NodeId, std::string_view)>;
 
-  void Add(LogIndex index, RequestId write, int64_t now_us) {
-    writes_.push_back({index, write, now_us});
-  }
-  void Choose(LogIndex up_to);
+  // `news` must outlive this object. The team has `followers` owners besides this one.
+  CarriedWrites(LogNews& news, size_t followers) : news_(news), all_followers_(followers) {}
 
-  // These two keep the set of linked followers. The log sends entries to those only, so only those
-  // get receipts.
-  void PeerUp(NodeId follower) { followers_[follower] = {.told = chosen_}; }
+  // A write with a quorum gets receipts, and that quorum sees to the followers that miss it.
+  void Add(LogIndex index, RequestId write, bool has_quorum, int64_t now_us);
+  // Notes that the entry has a merged copy, for which no client waits.
+  void AddCopy(LogIndex index, int64_t now_us) { EntryAt(index, now_us).needs_hints = true; }
+  // Whether a write that began before `id` has no outcome yet.
+  bool HasWriteBefore(RequestId id) const;
+
+  bool has_entries() const { return !entries_.empty(); }
+
+  // These two keep the set of linked followers. The log sends entries to those only.
+  void PeerUp(NodeId follower);
   void PeerDown(NodeId follower);
-  // Notes how far the follower has applied the log. `epoch` is the epoch of the follower's ring.
-  void On(NodeId follower, const LogAck& ack, uint64_t epoch);
-  // Adds a receipt to the news for each chosen write that a follower has newly applied or skipped.
-  // Then it forgets the writes that have all their receipts, and the chosen writes that were added
-  // before `since_us`. The receipts of a follower whose epoch is later than `own_epoch` are held
-  // back, as the owners may have changed.
-  void TellReceipts(uint64_t own_epoch, int64_t since_us);
+  void On(NodeId follower, const LogAck& ack);
 
-  // Call this when this node stops coordinating. Each write that is not chosen is reported as
+  // Reports the writes of the entries up to `index` as released. `log` must still have these.
+  void Release(LogIndex index, const LogEntries& log);
+  // Reports what each follower has newly applied or missed of the released entries, and forgets the
+  // entries of which all is reported. One that was added before `since_us` counts as missed.
+  void Report(int64_t since_us, const OnMissed& on_missed);
+
+  // Call this when this node stops holding the term. The writes up to the entry `by_majority` last,
+  // and OnTime reports them as released at `leases_end_us`. Each later write is reported as
   // kTakenBack, or as kNotStored if its entry comes after `stored`, the last committed entry.
-  void End(LogIndex stored, uint64_t own_epoch);
+  void End(LogIndex by_majority, int64_t leases_end_us, LogIndex stored, const OnMissed& on_missed);
+  // Returns when it has to be called next.
+  int64_t OnTime(int64_t now_us);
 
  private:
-  struct Carried {
+  struct Write {
+    RequestId id;
     LogIndex index;
-    RequestId write;
-    int64_t added_us;
+    bool has_quorum;
+  };
+  struct Entry {
+    LogIndex index = 0;
+    int64_t added_us = 0;
+    bool needs_hints = false;  // for a follower that misses it
+    std::vector<RequestId> with_quorum{};
+    std::string names{};  // kept from its release on, if it needs hints and a follower may lack it
   };
   struct Follower {
+    bool Has(LogIndex index) const { return ack.skipped < index && index <= ack.applied; }
+
+    bool is_linked = true;
     LogAck ack{};
-    uint64_t epoch = 0;
+    LogIndex lost = 0;  // up to this entry the link may have lost what it had not acknowledged
     LogIndex told = 0;
   };
 
-  std::deque<Carried>::iterator Behind(LogIndex index);
-  void Tell(NodeId node, Follower& follower, LogIndex up_to, LogIndex skipped);
+  Entry& EntryAt(LogIndex index, int64_t now_us);
+  std::deque<Entry>::iterator Behind(LogIndex index);
 
   LogNews& news_;
-  std::deque<Carried> writes_;
-  LogIndex chosen_ = 0;
+  size_t all_followers_;
+  std::deque<Write> writes_;  // those that are not released
+  std::deque<Entry> entries_;
+  LogIndex released_ = 0;
   boost::container::flat_map<NodeId, Follower> followers_;
+  std::vector<std::pair<int64_t, Write>> ending_;  // of earlier terms, each with its release
 };
 
 }  // namespace cartwheel::cluster

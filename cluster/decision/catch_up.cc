@@ -8,12 +8,59 @@ bool CatchUp::Has(Partition partition, const OwnerWord& word) const {
   return context_.store.vnodes().Of(partition).received.Includes(word.received);
 }
 
+void CatchUp::Begin(const PartitionSet& partitions, size_t majority) {
+  majority_ = majority;
+  for (const Partition partition : ListOf(partitions)) Unshare(partition);
+  AskAboutUnshared();
+}
+
+void CatchUp::Forget(NodeId follower) {
+  followers_.erase(follower);
+  current_.reset();
+}
+
+void CatchUp::ForgetAll() {
+  followers_.clear();
+  current_.reset();
+  unshared_.clear();
+  is_unshared_.reset();
+}
+
+void CatchUp::Unshare(Partition partition) {
+  if (majority_ == 1) return;
+  unshared_[partition] = {};
+  is_unshared_.set(partition);
+}
+
+std::vector<Partition> CatchUp::AskAboutUnshared() {
+  std::vector<Partition> complete;
+  for (auto& [partition, unshared] : unshared_) {
+    if (!context_.store.Owns(partition) || !context_.store.IsComplete(partition)) continue;
+    if (!unshared.dots)
+      unshared.dots = context_.store.records().vnodes().ReceivedWithTurn(partition);
+    complete.push_back(partition);
+  }
+  return complete;
+}
+
+void CatchUp::NoteShare(NodeId from, Partition partition, const OwnerWord& word) {
+  if (IsShared(partition) || word.rebuilding) return;
+  auto& [dots, have] = unshared_.at(partition);
+  if (!dots || !word.received.Includes(*dots) || std::ranges::count(have, from) > 0) return;
+  have.push_back(from);
+  if (have.size() + 1 < majority_) return;
+  unshared_.erase(partition);
+  is_unshared_.reset(partition);
+}
+
 void CatchUp::On(NodeId from, const Holdings& message, int64_t now_us) {
   if (!message.is_of_all && !HasHeard(from)) return;
   Follower& follower = followers_[from];
   for (const auto& [partition, epoch, word] : message.words.partitions) {
     if (!context_.store.Owns(partition)) continue;
     context_.store.promises().Promise(partition, word.promised);
+    NoteShare(from, partition, word);
+    current_.reset(partition);
     follower.complete[partition] = !word.rebuilding;
     if (word.rebuilding || Has(partition, word)) {
       follower.missing.erase(partition);
@@ -25,6 +72,7 @@ void CatchUp::On(NodeId from, const Holdings& message, int64_t now_us) {
 
 bool CatchUp::IsCurrent(Partition partition, size_t owners) {
   if (IsPlanted(Mutation::kRunsBeforeCaughtUp)) return true;
+  if (current_[partition] && owners <= majority_) return context_.store.IsComplete(partition);
   size_t vouching = 1;
   for (auto& [node, follower] : followers_) {
     if (const auto missing = follower.missing.find(partition); missing != follower.missing.end()) {
@@ -33,6 +81,7 @@ bool CatchUp::IsCurrent(Partition partition, size_t owners) {
     }
     vouching += follower.complete[partition] ? 1 : 0;
   }
+  current_[partition] = vouching >= majority_;
   return vouching >= owners && context_.store.IsComplete(partition);
 }
 

@@ -54,7 +54,9 @@ void Election::Sound(const Candidate& candidate, Time now) {
   if (now_us >= ask_us_) {
     ask_us_ = now_us + 2 * context_.options.retry_us;
     for (const NodeId other : candidate.others) {
-      if (is_open(other)) context_.Send(other, team_, Sounding{round_});
+      if (!is_open(other)) continue;
+      context_.Send(other, team_, Sounding{round_});
+      context_.peers.Probe(other, since_us_, now_us);
     }
   }
   if (!MayWin(candidate)) {

@@ -29,6 +29,8 @@ void OwnTeam::Load() {
       others_.push_back(owner);
   }
   linked_.clear();
+  lease_.Forget();
+  lease_questions_.clear();
   peer_changes_ = UINT64_MAX;
 }
 
@@ -44,7 +46,8 @@ void OwnTeam::SetDuties(Duties duties, Time now) {
 void OwnTeam::StartAnew(Time now) {
   Resign();
   election_.GiveUp(now.monotonic_us);
-  replica_.Stage(now);
+  replica_.EndEntry(now);
+  replica_.Stage();
   Load();
 }
 
@@ -61,17 +64,30 @@ bool OwnTeam::MayDecide(Partition partition) const {
 }
 
 bool OwnTeam::Enter(Partition partition) {
-  if (office_) {
-    const bool has_numbers = context_.store.promises().HasNumbersLeft(partition, office_->term);
-    office_->needs_new_term |= !has_numbers && duties_.serving[partition];
-    if (!IsOutdated() && MayDecide(partition) && (successors_.empty() || !office_->has_had_turn)) {
-      ++office_->deciding;
-      return true;
-    }
-  }
-  is_awaited_ |= duties_.serving[partition] && (context_.store.IsComplete(partition) ||
-                                                context_.collector.CompleteIfAllIsHere(partition));
-  return false;
+  if (!office_) return false;
+  const bool has_numbers = context_.store.promises().HasNumbersLeft(partition, office_->term);
+  office_->needs_new_term |= !has_numbers && duties_.serving[partition];
+  if (IsOutdated() || !MayDecide(partition) || (!successors_.empty() && office_->has_had_turn) ||
+      !HearsMajority())
+    return false;
+  ++office_->deciding;
+  return true;
+}
+
+// An entry for doubted followers would probably be taken back, and its writes be uncertain.
+bool OwnTeam::HearsMajority() const {
+  const PeerHealth& health = context_.peers.health();
+  if (!health.has_doubts()) return true;
+  const auto heard =
+      std::ranges::count_if(linked_, [&](NodeId node) { return !health.IsDoubted(node); });
+  return std::cmp_greater_equal(heard + 1, replica_.log().majority());
+}
+
+bool OwnTeam::AwaitTerm(Partition partition, int64_t now_us) {
+  if (!duties_.serving[partition] ||
+      !(context_.store.IsComplete(partition) || context_.collector.CompleteIfAllIsHere(partition)))
+    return false;
+  return std::exchange(awaited_until_us_, now_us + 2 * context_.options.retry_us) <= now_us;
 }
 
 void OwnTeam::Leave() {
@@ -83,14 +99,28 @@ bool OwnTeam::IsCurrent(Partition partition, size_t owners) {
          catch_up_.IsCurrent(partition, std::max(owners, replica_.log().majority()));
 }
 
-void OwnTeam::Add(RequestId write, const KeyRef& ref, const Effect& effect, std::string_view delta,
-                  Time now) {
-  storage::Check(office_.has_value(), "only a coordinator decides");
-  carried_.Add(replica_.Add(ref, effect, delta), write, now.monotonic_us);
+void OwnTeam::Add(Partition partition, const LoggedChange& change, Time now) {
+  storage::Check(office_.has_value(), "only a coordinator adds entries");
+  const LogIndex index = replica_.Add(change.ref, change.effect, change.effect.delta);
+  if (!change.effect.dots.empty()) context_.leases.last_entry[partition] = index;
+  carried_.Add(index, change.write, change.has_quorum, now.monotonic_us);
+}
+
+void OwnTeam::AddRecord(Partition partition, const KeyRef& ref, Time now) {
+  NoteCopy(partition, replica_.AddRecord(ref, {}, {}), now.monotonic_us);
 }
 
 bool OwnTeam::Carries(NodeId node) const {
-  return office_ && std::ranges::binary_search(linked_, node) && context_.peers.IsWell(node);
+  return office_ && std::ranges::binary_search(linked_, node) && context_.peers.IsWell(node) &&
+         !replica_.log().IsExcluded(node);
+}
+
+bool OwnTeam::CarriesToAll() {
+  if (!carries_to_all_) {
+    carries_to_all_ = std::ranges::all_of(
+        id_, [this](NodeId owner) { return owner == context_.self || Carries(owner); });
+  }
+  return *carries_to_all_;
 }
 
 bool OwnTeam::IsStalled(int64_t now_us) const {
@@ -99,6 +129,8 @@ bool OwnTeam::IsStalled(int64_t now_us) const {
                       now_us >= office_->waits_since_us + context_.options.timeout_us);
 }
 
+// ---- what the replica gets beside the log
+
 bool OwnTeam::NoteWrite(Partition partition, NodeId by) {
   if (!watcher_ || watcher_->node == by || IsPlanted(Mutation::kKeepsForeignWritesSecret))
     return false;
@@ -106,11 +138,86 @@ bool OwnTeam::NoteWrite(Partition partition, NodeId by) {
   return true;
 }
 
+// A replica that rebuilds would log all that it fetches.
+bool OwnTeam::MustLog(Partition partition) {
+  if (IsPlanted(Mutation::kMergesBesideLog)) return false;
+  lease_.Unsettle(partition);
+  if (!office_ || !office_->is_exact || others_.empty()) return false;
+  if (replica_.log().coordinates() && duties_.serving[partition] &&
+      context_.store.IsComplete(partition))
+    return true;
+  catch_up_.Unshare(partition);
+  return false;
+}
+
+void OwnTeam::NoteCopy(Partition partition, LogIndex index, int64_t now_us) {
+  context_.leases.last_entry[partition] = index;
+  carried_.AddCopy(index, now_us);
+}
+
+// ---- reads
+
+// Whether this node is the holder, and its replica has what an exact read of the partition shows.
+bool OwnTeam::IsReadable(Partition partition) {
+  return MayDecide(partition) && replica_.has_ended_leases() && IsShared(partition) &&
+         catch_up_.IsCurrent(partition, replica_.log().majority());
+}
+
+// A seal of an epoch that this node has not adopted may have handed the partition over.
+bool OwnTeam::MayRead(Partition partition, int64_t now_us) {
+  if (others_.empty()) return IsReadable(partition);
+  if (lease_.Want(now_us)) WakeAt(now_us);
+  if (!lease_.Lasts(now_us)) return false;
+  if (office_) return office_->is_exact && IsReadable(partition);
+  return lease_.IsSettled(partition) && context_.store.IsComplete(partition) &&
+         (replica_.log().state().sealed_epoch <= context_.ring.epoch() ||
+          IsPlanted(Mutation::kConfirmsAnyEpoch));
+}
+
+void OwnTeam::AwaitRelease(LogIndex index, int64_t now_us) {
+  if (office_ || holder_ == kNoNode || !context_.is_exact()) return;
+  const bool is_overdue = now_us >= asked_release_us_ + context_.peers.probe_step_us();
+  if (index <= asked_release_ && !is_overdue) return;
+  if (asked_release_ > released()) context_.peers.Probe(holder_, asked_release_us_, now_us);
+  asked_release_ = std::max(asked_release_, index);
+  asked_release_us_ = now_us;
+  context_.Send(holder_, id_, AskRelease{index});
+}
+
+// An owner that has lost data may have forgotten the promise of a later term.
+void OwnTeam::AnswerLease(NodeId from, const AskLease& question, int64_t now_us) {
+  const TeamLog& log = replica_.log();
+  LeaseGrant grant{.round = question.round, .is_of_holder = office_.has_value()};
+  grant.is_granted = question.term == log.state().promised &&
+                     (!log.state().has_lost_data || IsPlanted(Mutation::kConfirmsRebuilding));
+  if (grant.is_granted && office_) {
+    grant.is_granted = office_->is_exact && context_.leases.is_enabled &&
+                       replica_.has_ended_leases() && releases_->Admit(from, log, now_us);
+    grant.end = log.state().log.end();
+  }
+  if (grant.is_granted) grants_.Grant(from, question.round, now_us);
+  for (const Partition partition : question.unsettled) {
+    if (!grant.is_granted || !IsReadable(partition)) continue;
+    grant.words.partitions.push_back({partition, context_.ring.EpochOf(partition),
+                                      context_.store.incarnations().WordOn(partition)});
+  }
+  context_.Send(from, id_, std::move(grant));
+}
+
+void OwnTeam::TellReleases(Office& office) {
+  std::erase_if(office.awaited_releases, [this](const auto& each) {
+    if (each.second > released()) return false;
+    context_.Send(each.first, id_, ReleasedUpTo{released()});
+    return true;
+  });
+}
+
 // ---- inputs
 
 void OwnTeam::On(NodeId from, TeamMessage message, Time now) {
   FollowLinks();
   if (!std::ranges::binary_search(linked_, from)) return;
+  const Term promised = replica_.log().state().promised;
   std::visit(
       [&]<typename Word>(Word& word) {
         if constexpr (std::is_same_v<Word, Sounding>) {
@@ -118,22 +225,51 @@ void OwnTeam::On(NodeId from, TeamMessage message, Time now) {
         } else if constexpr (std::is_same_v<Word, Sounded>) {
           election_.On(from, word);
         } else if constexpr (std::is_same_v<Word, AskHoldings>) {
-          if (word.term >= replica_.log().state().promised) watcher_ = {from, word.term};
+          if (word.term >= promised) watcher_ = {from, word.term};
         } else if constexpr (std::is_same_v<Word, Holdings>) {
           if (word.term != term()) return;
           catch_up_.On(from, word, now.monotonic_us);
           office_->fetch_us =
               std::min(office_->fetch_us, now.monotonic_us + context_.options.retry_us);
+        } else if constexpr (std::is_same_v<Word, AskLease>) {
+          lease_questions_.emplace_back(from, std::move(word));
+        } else if constexpr (std::is_same_v<Word, LeaseGrant>) {
+          const PartitionSet ahead = lease_.On(from, std::move(word));
+          if (watcher_) watcher_->news |= ahead;
+        } else if constexpr (std::is_same_v<Word, RevokeLease>) {
+          const uint64_t round = lease_.End(now.monotonic_us);
+          if (promised != kNoTerm) context_.Send(from, id_, LeaseEnded{promised, round});
+        } else if constexpr (std::is_same_v<Word, LeaseEnded>) {
+          grants_.On(from, word, promised);
+        } else if constexpr (std::is_same_v<Word, AskRelease>) {
+          if (office_) office_->awaited_releases.try_emplace(from, word.index);
+        } else if constexpr (std::is_same_v<Word, ReleasedUpTo>) {
+          if (word.index <= replica_.end()) asked_release_ = 0;
+          told_released_ = std::max(told_released_, std::min(word.index, replica_.end()));
         } else if constexpr (!std::is_same_v<Word, HandOver>) {
-          if constexpr (std::is_same_v<Word, LogAck>) {
-            if (word.term == term()) carried_.On(from, word, message.epoch);
-          } else if (std::is_same_v<Word, LogPrepare> || replica_.log().state().has_lost_data) {
-            OwnAnswer(0);
-          }
-          replica_.On(from, std::move(word), now);
+          OnLogMessage(from, std::move(word), now);
         }
       },
       message.word);
+}
+
+void OwnTeam::OnLogMessage(NodeId from, LogMessage message, Time now) {
+  const TeamLog& log = replica_.log();
+  if (const auto* const ack = std::get_if<LogAck>(&message)) {
+    if (ack->term == term()) {
+      carried_.On(from, *ack);
+      grants_.NoteFollows(from);
+    }
+  } else if (std::holds_alternative<LogPrepare>(message) || log.state().has_lost_data) {
+    OwnAnswer(0);
+  }
+  if (const auto* const promise = std::get_if<LogPromise>(&message);
+      promise != nullptr && promise->term == log.state().promised && log.is_candidate())
+    grants_.Inherit(promise->leases, others_, now.monotonic_us);
+  if (const auto* const append = std::get_if<LogAppend>(&message);
+      append != nullptr && append->term >= log.state().promised)
+    holder_ = from;
+  replica_.On(from, std::move(message), now);
 }
 
 // Updates linked_, and tells the log of each change. A peer that has a link but does not answer
@@ -162,6 +298,7 @@ void OwnTeam::FollowLinks() {
 void OwnTeam::PeerDown(NodeId peer) {
   if (!context_.peers.health().IsLinked(peer) && watcher_ && watcher_->node == peer)
     watcher_.reset();
+  if (!context_.peers.health().IsLinked(peer)) grants_.PeerDown(peer);
   const auto at = std::ranges::find(linked_, peer);
   if (at == linked_.end()) return;
   linked_.erase(at);
@@ -171,6 +308,7 @@ void OwnTeam::PeerDown(NodeId peer) {
   catch_up_.Forget(peer);
   carried_.PeerDown(peer);
   successors_.erase(peer);
+  std::erase_if(lease_questions_, [peer](const auto& each) { return each.first == peer; });
 }
 
 void OwnTeam::AskAgain(NodeId node) {
@@ -181,6 +319,7 @@ void OwnTeam::AskAgain(NodeId node) {
 void OwnTeam::Postpone(int64_t by_us) {
   election_.Postpone(by_us);
   if (office_ && office_->waits_since_us != 0) office_->waits_since_us += by_us;
+  if (releases_) releases_->Postpone(by_us);
 }
 
 void OwnTeam::Resign() {
@@ -188,17 +327,24 @@ void OwnTeam::Resign() {
   EndOffice(UINT64_MAX);
 }
 
+// After a failed commit the disk does not know what the majority has applied.
 void OwnTeam::EndOffice(LogIndex stored) {
   if (!office_) return;
+  carried_.End(stored == UINT64_MAX ? releases_->by_majority() : 0, releases_->leases_end_us(),
+               stored, Owing());
+  WakeAt(0);
   office_.reset();
-  carried_.End(stored, context_.ring.epoch());
+  releases_.reset();
   catch_up_.ForgetAll();
+  lease_.Forget();
 }
 
 // ---- what follows from the inputs
 
 void OwnTeam::Advance(Time now) {
+  now_ = now;
   next_us_ = INT64_MAX;
+  carries_to_all_.reset();
   FollowLinks();
   FollowRole(now);
   if (office_) Coordinate(*office_, now);
@@ -207,36 +353,48 @@ void OwnTeam::Advance(Time now) {
     FollowRole(now);
     if (office_) WakeAt(now.monotonic_us);
   }
-  is_awaited_ = false;
+  WakeAt(carried_.OnTime(now.monotonic_us));
+  WakeAt(lease_.Advance({replica_.log(), linked_, duties_.serving}, now.monotonic_us));
 }
 
 void OwnTeam::FollowRole(Time now) {
   if (!replica_.ApplyChosen(now)) WakeAt(now.monotonic_us + context_.options.retry_us);
   const TeamLog& log = replica_.log();
   if (office_ && (!log.coordinates() || log.term() != office_->term)) EndOffice(UINT64_MAX);
-  if (!office_ && log.coordinates()) {
-    office_ = Office{.term = log.term()};
-    watcher_.reset();
-    for (const NodeId follower : linked_) carried_.PeerUp(follower);
-    election_.Advance({replica_.log(), others_, {}}, now);
-    ++context_.statistics.take_overs;
-  }
-  if (office_) carried_.Choose(log.state().applied);
+  if (!office_ && log.coordinates()) BeginOffice(now);
+}
+
+void OwnTeam::BeginOffice(Time now) {
+  TeamLog& log = replica_.log();
+  office_ = Office{.term = log.term(), .is_exact = context_.is_exact() || others_.empty()};
+  releases_.emplace(context_, id_, others_, grants_);
+  log.Release(log.state().log.start);
+  watcher_.reset();
+  told_released_ = 0;
+  for (const Partition partition : ListOf(duties_.team.partitions))
+    context_.leases.last_entry[partition] = log.state().log.end();
+  catch_up_.Begin(office_->is_exact ? duties_.serving : PartitionSet(), log.majority());
+  for (const NodeId follower : linked_) carried_.PeerUp(follower);
+  election_.Advance({log, others_, {}}, now);
+  ++context_.statistics.take_overs;
 }
 
 // ---- a coordinator
 
 void OwnTeam::Coordinate(Office& office, Time now) {
   const int64_t now_us = now.monotonic_us;
-  const LogIndex applied = replica_.log().state().applied;
-  const bool has_gone_on = std::exchange(office.applied, applied) != applied;
+  const LogIndex by_majority = replica_.log().AppliedByMajority();
+  const bool has_gone_on = std::exchange(office.by_majority, by_majority) != by_majority;
   if (has_gone_on || office.waits_since_us == 0) office.waits_since_us = now_us;
-  if (!replica_.has_unchosen()) office.waits_since_us = 0;
+  if (by_majority == replica_.end()) office.waits_since_us = 0;
+  office.needs_new_term |= !office.is_exact && context_.is_exact();
   if (MustResign(office, now_us)) {
     if (IsOutdated()) election_.Hasten();
+    releases_->Advance(replica_.log(), now_us);
     return Resign();
   }
   KeepFollowersInStep(office, now_us);
+  AskAboutUnshared(office, now_us);
   if (duties_.leaving.any() && !IsOutdated() && replica_.log().IsSealed(duties_.epoch))
     HandOverLeaving(office, now_us);
 }
@@ -246,7 +404,9 @@ bool OwnTeam::MustResign(Office& office, int64_t now_us) {
   if (office.waits_since_us != 0) {
     const int64_t due_us = office.waits_since_us + context_.options.deadline_us;
     if (now_us >= due_us || linked_.size() + 1 < log.majority()) return true;
-    WakeAt(due_us);
+    WakeAt(std::min(due_us, now_us + context_.peers.probe_step_us()));
+    for (const NodeId follower : linked_)
+      context_.peers.Probe(follower, office.waits_since_us, now_us);
   }
   if (successors_.empty() && !IsOutdated()) {
     office.leaves_by_us = 0;
@@ -254,14 +414,16 @@ bool OwnTeam::MustResign(Office& office, int64_t now_us) {
   }
   if (office.leaves_by_us == 0) office.leaves_by_us = now_us + context_.options.patience_us();
   WakeAt(now_us + context_.options.retry_us / 10);
-  const bool is_idle = office.deciding == 0 && (office.has_had_turn || IsOutdated());
-  return !replica_.has_unchosen() && (is_idle || now_us >= office.leaves_by_us);
+  // An entry that is not released by then has to outwait the leases.
+  const bool is_idle =
+      office.deciding == 0 && (office.has_had_turn || IsOutdated()) && released() == replica_.end();
+  return office.waits_since_us == 0 && (is_idle || now_us >= office.leaves_by_us);
 }
 
 void OwnTeam::KeepFollowersInStep(Office& office, int64_t now_us) {
   TeamLog& log = replica_.log();
   const int64_t heartbeat_us = context_.options.heartbeat_us;
-  const bool has_entries = replica_.has_unchosen() || !log.state().log.entries.empty();
+  const bool has_entries = log.state().log.start < replica_.end();
   if (office.heartbeat_us != 0 && now_us >= office.heartbeat_us) {
     log.Heartbeat();
     office.heartbeat_us = 0;
@@ -285,6 +447,30 @@ void OwnTeam::KeepFollowersInStep(Office& office, int64_t now_us) {
     office.fetch_us =
         catch_up_.FetchMissing(duties_.leaving, now_us) ? now_us + heartbeat_us : INT64_MAX;
   WakeAt(office.fetch_us);
+}
+
+// Copies and hints that are on their way usually share a partition, and cost less than a
+// comparison.
+void OwnTeam::AskAboutUnshared(Office& office, int64_t now_us) {
+  if (!catch_up_.has_unshared()) {
+    office.share_us = office.share_pause_us = 0;
+    return;
+  }
+  const TeamOptions& options = context_.options;
+  if (now_us < office.share_us) return WakeAt(office.share_us);
+  office.share_pause_us =
+      std::clamp(2 * office.share_pause_us, options.retry_us, options.deadline_us);
+  const bool has_asked = std::exchange(office.share_us, now_us + office.share_pause_us) != 0;
+  WakeAt(office.share_us);
+  const std::vector<Partition> unshared = catch_up_.AskAboutUnshared();
+  if (!has_asked || unshared.empty()) return;
+  for (const NodeId follower : linked_) AskAgain(follower);
+  RepairSchedule& schedule = context_.anti_entropy.schedule();
+  const auto is_behind = [this](NodeId node) { return context_.standings.IsBehind(node); };
+  if (office.share_pause_us < options.deadline_us || !schedule.is_on() ||
+      std::ranges::any_of(linked_, is_behind))
+    return;
+  for (const Partition partition : unshared) schedule.CompareNow(partition, now_us);
 }
 
 // Sends HandOver to the next owners of the leaving partitions, and repeats it with growing pauses
@@ -332,9 +518,10 @@ void OwnTeam::Follow(Time now) {
     return true;
   });
   const bool reaches_majority = linked_.size() + 1 >= replica_.log().majority();
+  const bool is_awaited = now_us < awaited_until_us_;
   const bool wants_term =
-      !election_.is_under_way() && reaches_majority && (is_awaited_ || IsChosenToCoordinate());
-  if (wants_term && election_.MayBegin(is_awaited_, now_us)) {
+      !election_.is_under_way() && reaches_majority && (is_awaited || IsChosenToCoordinate());
+  if (wants_term && election_.MayBegin(is_awaited, now_us)) {
     election_.Begin(now_us);
     advance();
   }
@@ -343,7 +530,8 @@ void OwnTeam::Follow(Time now) {
 
 // Whether this node should take over although no decision waits here.
 bool OwnTeam::IsChosenToCoordinate() const {
-  return duties_.team.partitions.any() && context_.choice.Of(duties_.team) == context_.self;
+  return duties_.team.partitions.any() && context_.choice.Of(duties_.team) == context_.self &&
+         !context_.ways.Defers(duties_.team);
 }
 
 // Returns this node's answer to a Sounding. First it tells the log the highest term promised for
@@ -388,11 +576,20 @@ void OwnTeam::TellHoldings() {
 // ---- the end of a turn
 
 bool OwnTeam::Stage(Time now) {
-  const bool has_changed = replica_.Stage(now);
-  if (!office_) return has_changed;
-  office_->has_had_turn |= replica_.is_established();
-  carried_.Choose(replica_.log().state().applied);
-  return has_changed;
+  now_ = now;
+  replica_.EndEntry(now);
+  if (office_) {
+    TeamLog& log = replica_.log();
+    office_->has_had_turn |= replica_.is_established();
+    const LogIndex released = releases_->Advance(log, now.monotonic_us);
+    WakeAt(releases_->next_us());
+    log.Release(released);
+    carried_.Release(released, log.state().log);
+    carried_.Report(now.monotonic_us - context_.options.deadline_us, Owing());
+    if (duties_.leaving.any() && released > log.state().log.start) WakeAt(now.monotonic_us);
+    if (carried_.has_entries()) WakeAt(now.monotonic_us + context_.options.timeout_us);
+  }
+  return replica_.Stage();
 }
 
 // After a good commit, the Holdings are sent before the log's messages. So the coordinator has them
@@ -400,13 +597,16 @@ bool OwnTeam::Stage(Time now) {
 // open entries are taken back. If commits keep failing, that is tried after a pause, and not in
 // every turn.
 void OwnTeam::Committed(bool committed, Time now) {
+  carries_to_all_.reset();
   if (committed) {
     failed_commits_ = 0;
     committed_end_ = replica_.log().state().log.end();
     TellHoldings();
-    replica_.SendMessages();
-    if (office_)
-      carried_.TellReceipts(context_.ring.epoch(), now.monotonic_us - context_.options.deadline_us);
+    replica_.SendMessages([&] { return grants_.Name(others_, now.monotonic_us); });
+    for (const auto& [from, question] : lease_questions_)
+      AnswerLease(from, question, now.monotonic_us);
+    lease_questions_.clear();
+    if (office_) TellReleases(*office_);
     return;
   }
   EndOffice(committed_end_);

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "cluster/base/slack.h"
 #include "cluster/replica/take_copy.h"
 #include "cluster/replica/undo.h"
 #include "cluster/wire/message_fields.h"
@@ -71,9 +72,12 @@ void TeamReplica::Dissolve(bool keeps_terms) {
   Store(state);
 }
 
-bool TeamReplica::Stage(Time now) {
+void TeamReplica::EndEntry(Time now) {
   CloseEntry();
   ApplyChosen(now);
+}
+
+bool TeamReplica::Stage() {
   is_unstored_ |= log_->TakeUnsaved() != nullptr;
   if (!is_unstored_) return false;
   Store(log_->state());
@@ -106,7 +110,34 @@ LogIndex TeamReplica::Add(const KeyRef& ref, const Effect& effect, std::string_v
   // out of the entry is safe, since the turn's commit then fails too.
   if (!effect.dots.empty() && !body.empty()) entry_.Add(ref, effect.dots, effect.pages, form, body);
   has_writes_ = true;
-  return log_->state().log.end() + 1;
+  return end();
+}
+
+LogIndex TeamReplica::AddRecord(const KeyRef& ref, const DotList& dots, const PageRanges& pages) {
+  storage::Check(log_->coordinates(), "only a coordinator adds entries");
+  copy_.clear();
+  if (context_.store.RecordBytes(ref) > 0 && context_.store.EncodeCopy(ref, pages, copy_))
+    entry_.Add(ref, dots, pages, LoggedWrite::Form::kCopy, copy_);
+  GiveBackLarge(copy_);
+  has_writes_ = true;
+  return end();
+}
+
+LogIndex TeamReplica::AddMerge(const MergeWatcher::Merged& merged) {
+  const DotList dots(merged.dots.begin(), merged.dots.end());
+  PageRanges pages;
+  if (!merged.copy.paging) {
+    pages.push_back(PageRange{});
+  } else {
+    for (const Page& page : merged.copy.paging->pages) pages.push_back(page.range);
+  }
+  if (merged.in_place == nullptr || !log_->is_chosen_at_arrival())
+    return AddRecord(merged.ref, dots, pages);
+  copy_.clear();
+  AppendDeltaInPlace(merged.copy, *merged.in_place, copy_);
+  entry_.Add(merged.ref, dots, pages, LoggedWrite::Form::kDeltaInPlace, copy_);
+  has_writes_ = true;
+  return end();
 }
 
 void TeamReplica::CloseEntry() {
@@ -141,10 +172,11 @@ void TeamReplica::TakeBack() {
   for (const std::string_view entry : open) ParseEntry(entry, writes_);
   std::map<Partition, DotList> withdrawn;
   for (const LoggedWrite& write : writes_) {
+    if (!HasOpened(write.ref)) continue;  // it was only merged
+    ++context_.statistics.writes_taken_back;
     DotList& dots = withdrawn[PartitionOfKey(write.ref.key)];
     dots.insert(dots.end(), write.dots.begin(), write.dots.end());
   }
-  context_.statistics.writes_taken_back += writes_.size();
 
   std::string whole;
   MakeWhole(open, whole);
@@ -205,7 +237,7 @@ void TeamReplica::MakeWhole(std::vector<std::string_view>& entries, std::string&
   if (last != nullptr) *last = bytes = WholeEntryOf(parts);
 }
 
-void TeamReplica::SendMessages() {
+void TeamReplica::SendMessages(const std::function<decltype(LogPromise::leases)()>& name_leases) {
   std::string whole;
   for (TeamLog::Send& send : log_->TakeMessages()) {
     std::visit(
@@ -214,6 +246,7 @@ void TeamReplica::SendMessages() {
             if (send.is_whole_log) MakeWhole(message.entries, whole);
             if (!message.entries.empty()) context_.peers.outbox().NoteQuestion(send.to);
           }
+          if constexpr (requires { message.leases; }) message.leases = name_leases();
           context_.Send(send.to, team_, std::move(message));
         },
         send.message);
@@ -228,6 +261,7 @@ void TeamReplica::On(NodeId from, LogMessage message, Time now) {
     if (append->term >= log_->state().promised && (log_->coordinates() || has_open_keys()))
       Resign();
     const std::span<const std::string_view> entries = log_->NewEntriesOf(from, *append);
+    applying_ = append->after + append->entries.size();
     if (!TakeEntries(entries, now)) return log_->Decline(from, *append);
     if (log_->is_chosen_at_arrival()) {
       for (std::string_view& entry : std::span(append->entries).last(entries.size()))
@@ -251,29 +285,38 @@ bool TeamReplica::TakeEntries(std::span<const std::string_view> entries, Time no
   return !context_.store.merger().refuses_values() || std::ranges::all_of(writes_, OnlyDeletes);
 }
 
+// Applies writes_ up to the first one that is refused.
+bool TeamReplica::ApplyAll(Time now) {
+  constexpr size_t kKeysAhead = 16;
+  boost::container::small_vector<KeyRef, kKeysAhead> ahead;
+  for (size_t at = 0; at < writes_.size(); ++at) {
+    if (at % kKeysAhead == 0 && writes_.size() > 1) {
+      ahead.clear();
+      for (size_t i = at; i < std::min(at + kKeysAhead, writes_.size()); ++i)
+        ahead.push_back(writes_[i].ref);
+      context_.store.prefetcher().Prefetch({ahead.data(), ahead.size()});
+    }
+    if (Apply(writes_[at], now) != Applied::kYes) return false;
+  }
+  return true;
+}
+
+// Keeps the before-images only if a write may be refused after others are applied.
 bool TeamReplica::ApplyAllOrNone(Time now) {
-  const auto applies = [&](const LoggedWrite& write) { return Apply(write, now) == Applied::kYes; };
-  if (writes_.size() <= 1 || IsPlanted(Mutation::kKeepsPartOfEntry))
-    return std::ranges::all_of(writes_, applies);
   Replica& store = context_.store;
+  const auto may_be_refused = [&merger = store.merger()](const LoggedWrite& write) {
+    return write.form != LoggedWrite::Form::kCopy || merger.refuses_values() ||
+           merger.TakesNoCopy(write.ref);
+  };
+  if (writes_.size() <= 1 || std::ranges::none_of(writes_, may_be_refused) ||
+      IsPlanted(Mutation::kKeepsPartOfEntry))
+    return ApplyAll(now);
   Vnodes& vnodes = store.records().vnodes();
   const uint64_t receipts = vnodes.receipts();
   BeforeImages trial;
   {
     const OpenKeys::Capture capture(store.open_keys(), trial, OpenKeys::Capture::Kind::kTrial);
-    constexpr size_t kKeysAhead = 16;
-    boost::container::small_vector<KeyRef, kKeysAhead> ahead;
-    size_t applied = 0;
-    for (; applied < writes_.size(); ++applied) {
-      if (applied % kKeysAhead == 0) {
-        ahead.clear();
-        for (size_t i = applied; i < std::min(applied + kKeysAhead, writes_.size()); ++i)
-          ahead.push_back(writes_[i].ref);
-        store.prefetcher().Prefetch({ahead.data(), ahead.size()});
-      }
-      if (!applies(writes_[applied])) break;
-    }
-    if (applied == writes_.size()) return true;
+    if (ApplyAll(now)) return true;
   }
   const BeforeImages::Taken taken = trial.Take();
   std::vector<BeforeImage> images;
@@ -287,16 +330,20 @@ bool TeamReplica::ApplyAllOrNone(Time now) {
 // damaged here counts as applied, since the rebuild of the partition brings that record back.
 TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
   Replica& store = context_.store;
-  if (!store.Owns(write.ref)) return Applied::kYes;
+  const Partition partition = PartitionOfKey(write.ref.key);
+  if (!store.Owns(partition)) return Applied::kYes;
   const bool is_in_place = write.form == LoggedWrite::Form::kDeltaInPlace;
   MessageReader in(write.body);
   std::optional<Delta> delta;
   in.Value(container_).LastDelta(delta, is_in_place);
   if (!in.ok() || !in.empty() || delta.has_value() == (write.form == LoggedWrite::Form::kCopy))
     return Applied::kNever;
+  context_.leases.last_entry[partition] = applying_;
+  MergeWatcher* const watcher = store.merger().SetWatcher(nullptr);
   const Refusal refusal = TakeCopy(
       store, {write.ref, {write.dots.data(), write.dots.size()}, container_, delta, is_in_place},
       now.unix_ms);
+  store.merger().SetWatcher(watcher);
   NodeStatistics& statistics = context_.statistics;
   statistics.NoteCopy(refusal);
   if (refusal == Refusal::kNone) {
@@ -319,6 +366,7 @@ bool TeamReplica::ApplyChosen(Time now) {
     const auto waits = [&](const LoggedWrite& each) {
       return Apply(each, now) == Applied::kNotNow;
     };
+    applying_ = log_->state().applied + 1;
     if (is_missing && std::ranges::any_of(writes_, waits)) return false;
     if (is_adopted) OweAdopted(now);
     log_->NextChosen();
@@ -338,13 +386,26 @@ void TeamReplica::OweAdopted(Time now) {
       for (const NodeId holder : holders) {
         const bool follows =
             std::ranges::binary_search(team_, holder) && context_.peers.health().Answers(holder);
-        if (holder == context_.self || follows || ring.IsGone(holder)) continue;
-        context_.store.foreign().AddHint(holder, write.ref, {write.dots.data(), write.dots.size()},
-                                         now.unix_ms, write.pages);
-        context_.delivery.Wake(now.monotonic_us);
+        if (holder != context_.self && !follows) Owe(holder, write, now);
       }
     }
   }
+}
+
+void TeamReplica::Owe(NodeId holder, std::string_view entry, Time now) {
+  writes_.clear();
+  ParseEntry(entry, writes_);
+  for (const LoggedWrite& write : writes_) Owe(holder, write, now);
+}
+
+void TeamReplica::Owe(NodeId holder, const LoggedWrite& write, Time now) {
+  const Partition partition = PartitionOfKey(write.ref.key);
+  if (write.dots.empty() || context_.ring.IsGone(holder) ||
+      !context_.ring.Keeps(holder, partition) || !context_.store.Owns(partition))
+    return;
+  context_.store.foreign().AddHint(holder, write.ref, {write.dots.data(), write.dots.size()},
+                                   now.unix_ms, write.pages);
+  context_.delivery.Wake(now.monotonic_us);
 }
 
 void TeamReplica::AddUnapplied(PartitionSet& partitions) const {

@@ -1,6 +1,6 @@
 // Joins the log of one team to this node's replica and disk.
 //
-// A coordinator makes a decision in the replica at once. Its entry is *open* until it is chosen,
+// A coordinator makes a write in the replica at once. Its entry is *open* until it is chosen,
 // and has *before-images*: the records as they were before. If the coordinator loses its term
 // first, it *takes the entry back*: it puts the effects into the log as whole copies, and restores
 // the records.
@@ -12,6 +12,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -55,12 +56,19 @@ class TeamReplica {
   // Adds a write to this turn's entry, and returns the index of that entry. An effect without dots
   // adds no bytes, but its entry still has to be chosen, which confirms this node's term.
   LogIndex Add(const KeyRef& ref, const Effect& effect, std::string_view delta);
+  // The same for what the replica has got beside the log, which is never taken back. AddRecord logs
+  // the key's record as it is now, with the pages in `pages`.
+  LogIndex AddRecord(const KeyRef& ref, const DotList& dots, const PageRanges& pages);
+  LogIndex AddMerge(const MergeWatcher::Merged& merged);
   bool has_open_keys() const { return !images_.empty() || !gathering_.empty(); }
-  bool has_unchosen() const {
-    return has_writes_ || log_->state().applied < log_->state().log.end();
-  }
+  // The index of the last entry, which may be that of this turn.
+  LogIndex end() const { return log_->state().log.end() + (has_writes_ ? 1 : 0); }
   // Whether this owner coordinates, and has applied all entries that earlier terms have left.
   bool is_established() const { return log_->coordinates() && log_->state().applied >= own_after_; }
+  // The same, and these entries are released, so that no lease of an earlier term is left.
+  bool has_ended_leases() const {
+    return log_->coordinates() && log_->state().log.start >= own_after_;
+  }
   void Resign();
   void TakeBack();
 
@@ -75,11 +83,15 @@ class TeamReplica {
   void AddUnapplied(PartitionSet& partitions) const;
   // Adds the keys of these writes. They are valid until the log changes.
   void AddUnapplied(std::vector<KeyRef>& keys) const;
-  // Call this before the turn's commit. It ends the turn's entry, and writes the state of the log
-  // to the store if that state has changed. Returns whether it has written anything.
-  bool Stage(Time now);
+  // Stores hints that bring the writes of an entry to `holder`.
+  void Owe(NodeId holder, std::string_view entry, Time now);
+  // Call both before the turn's commit. The first ends the turn's entry. The second writes the
+  // state of the log to the store if that state has changed, and returns whether it has.
+  void EndEntry(Time now);
+  bool Stage();
   // Sends the log's messages. Call this after the turn's commit, and only if that has succeeded.
-  void SendMessages();
+  // `name_leases` gives the leases for a promise.
+  void SendMessages(const std::function<decltype(LogPromise::leases)()>& name_leases);
 
  private:
   enum class Applied : uint8_t { kYes, kNotNow, kNever };
@@ -88,9 +100,11 @@ class TeamReplica {
   void CloseKeys(LogIndex up_to);
   void Store(const LogState& state);
   bool TakeEntries(std::span<const std::string_view> entries, Time now);
+  bool ApplyAll(Time now);
   bool ApplyAllOrNone(Time now);
   Applied Apply(const LoggedWrite& write, Time now);
   void OweAdopted(Time now);
+  void Owe(NodeId holder, const LoggedWrite& write, Time now);
   std::string WholeEntryOf(std::span<const std::string_view> entries);
   void MakeWhole(std::vector<std::string_view>& entries, std::string& bytes);
 
@@ -108,6 +122,8 @@ class TeamReplica {
   bool has_writes_ = false;  // Add was called for entry_, even if no write has changed anything
   BeforeImages gathering_;
   std::deque<EntryImages> images_;
+  LogIndex applying_ = 0;            // no write that Apply gets is of a later entry
+  std::string copy_;                 // scratch, reused
   std::vector<LoggedWrite> writes_;  // scratch, reused
   Container container_;              // scratch, reused
 };

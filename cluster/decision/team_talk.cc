@@ -19,7 +19,8 @@ auto FieldsOf(Word& word) {
   if constexpr (std::is_same_v<Kind, LogPrepare>) {
     return std::tie(word.term, word.epoch);
   } else if constexpr (std::is_same_v<Kind, LogPromise>) {
-    return std::tie(word.term, word.has_lost_data, word.log_term, word.start, word.entries);
+    return std::tie(word.term, word.has_lost_data, word.log_term, word.start, word.entries,
+                    word.leases);
   } else if constexpr (std::is_same_v<Kind, LogAppend>) {
     return std::tie(word.term, word.epoch, word.is_unanimous, word.start, word.chosen, word.after,
                     word.entries);
@@ -31,10 +32,18 @@ auto FieldsOf(Word& word) {
     return std::tie(word.round);
   } else if constexpr (std::is_same_v<Kind, Sounded>) {
     return std::tie(word.round, word.highest_term, word.vote);
-  } else if constexpr (std::is_same_v<Kind, AskHoldings>) {
+  } else if constexpr (std::is_same_v<Kind, AskHoldings> || std::is_same_v<Kind, RevokeLease>) {
     return std::tie(word.term);
   } else if constexpr (std::is_same_v<Kind, Holdings>) {
     return std::tie(word.term, word.is_of_all, word.words);
+  } else if constexpr (std::is_same_v<Kind, AskLease>) {
+    return std::tie(word.term, word.round, word.unsettled);
+  } else if constexpr (std::is_same_v<Kind, LeaseGrant>) {
+    return std::tie(word.round, word.is_granted, word.is_of_holder, word.end, word.words);
+  } else if constexpr (std::is_same_v<Kind, LeaseEnded>) {
+    return std::tie(word.term, word.round);
+  } else if constexpr (std::is_same_v<Kind, AskRelease> || std::is_same_v<Kind, ReleasedUpTo>) {
+    return std::tie(word.index);
   } else {
     return std::tie(word.words);
   }
@@ -49,6 +58,18 @@ void PutField(const std::vector<std::string_view>& entries, std::string& out) {
   ByteWriter writer(out);
   writer.Varint(entries.size());
   for (const std::string_view entry : entries) writer.Bytes(entry);
+}
+
+void PutField(const std::vector<Partition>& partitions, std::string& out) {
+  PutField(partitions.size(), out);
+  for (const Partition partition : partitions) PutField(partition, out);
+}
+
+void PutField(const decltype(LogPromise::leases)& leases, std::string& out) {
+  if (!leases) return;
+  PutField(leases->size(), out);
+  for (const auto& [node, left_us] : *leases)
+    ByteWriter(out).Name(node).Varint(static_cast<uint64_t>(left_us));
 }
 
 void PutField(const TellReceived& words, std::string& out) {
@@ -77,6 +98,25 @@ void TakeField(ByteReader& in, Sounded::Vote& vote) {
 
 void TakeField(ByteReader& in, std::vector<std::string_view>& entries) {
   for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) entries.push_back(in.Bytes());
+}
+
+void TakeField(ByteReader& in, std::vector<Partition>& partitions) {
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+    const uint64_t partition = in.Varint();
+    in.Require(partition < kPartitions && (partitions.empty() || partitions.back() < partition));
+    partitions.push_back(static_cast<Partition>(partition));
+  }
+}
+
+void TakeField(ByteReader& in, decltype(LogPromise::leases)& leases) {
+  if (in.empty()) return;
+  leases.emplace();
+  for (uint64_t left = in.Varint(); left > 0 && in.ok(); --left) {
+    const auto node = in.Name<NodeId>();
+    const uint64_t left_us = in.Varint();
+    in.Require(std::cmp_less_equal(left_us, kSecondUs));
+    leases->emplace_back(node, static_cast<int64_t>(left_us));
+  }
 }
 
 void TakeField(ByteReader& in, TellReceived& words) {

@@ -2,7 +2,8 @@
 //
 //   u8 number of owners, of each: u64 id; varint epoch; u8 kind, by its place in TeamWord; then
 //   the fields of that kind as varints, in their order. Entries: varint number, of each: bytes.
-//   A TellReceived: its frame.
+//   A TellReceived: its frame. Other lists: varint number, then the numbers of each element. The
+//   leases of a promise are left out if they are not told.
 #pragma once
 
 #include <cstdint>
@@ -69,8 +70,63 @@ struct HandOver {
   bool operator==(const HandOver&) const = default;
 };
 
+// The remaining words are sent only while all members speak kExactProtocol.
+
+// Asks for a lease under `term` (own_lease.h). The answer is a LeaseGrant.
+struct AskLease {
+  Term term = kNoTerm;
+  uint64_t round = 0;                  // the time of the question on the sender's monotonic clock
+  std::vector<Partition> unsettled{};  // the partitions whose dots the holder is to name
+
+  bool operator==(const AskLease&) const = default;
+};
+
+struct LeaseGrant {
+  uint64_t round = 0;
+  bool is_granted = false;
+  // The remaining fields are set only by the holder. Its grant counts once the receiver has applied
+  // the log up to `end`. `words` has the dots that the holder had there.
+  bool is_of_holder = false;
+  LogIndex end = 0;
+  TellReceived words{};
+
+  bool operator==(const LeaseGrant&) const = default;
+};
+
+// The holder's entries wait for the receiver, which is to give its lease up. The answer is a
+// LeaseEnded.
+struct RevokeLease {
+  Term term = kNoTerm;
+
+  bool operator==(const RevokeLease&) const = default;
+};
+
+// The sender has promised `term`, has no lease, and ignores the grants for its questions up to
+// `round`.
+struct LeaseEnded {
+  Term term = kNoTerm;
+  uint64_t round = 0;
+
+  bool operator==(const LeaseEnded&) const = default;
+};
+
+// A read at the sender waits until the entry `index` is released. The holder then answers with a
+// ReleasedUpTo.
+struct AskRelease {
+  LogIndex index = 0;
+
+  bool operator==(const AskRelease&) const = default;
+};
+
+struct ReleasedUpTo {
+  LogIndex index = 0;
+
+  bool operator==(const ReleasedUpTo&) const = default;
+};
+
 using TeamWord = std::variant<LogPrepare, LogPromise, LogAppend, LogAck, LogRefusal, Sounding,
-                              Sounded, AskHoldings, Holdings, HandOver>;
+                              Sounded, AskHoldings, Holdings, HandOver, AskLease, LeaseGrant,
+                              RevokeLease, LeaseEnded, AskRelease, ReleasedUpTo>;
 
 struct TeamMessage {
   TeamId team;

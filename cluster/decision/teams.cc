@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/decision/own_team.h"
 #include "storage/check.h"
 
 namespace cartwheel::cluster {
@@ -11,12 +12,10 @@ Teams::Teams(const Parts& parts, const TeamOptions& options)
     : options_(options),
       standings_(parts.standings),
       wire_(parts.peers),
-      context_{parts.self,     parts.store,     parts.ring,
-               parts.peers,    parts.copies,    parts.standings,
-               parts.choice,   parts.collector, parts.anti_entropy,
-               parts.delivery, parts.quiet,     arrivals_,
-               wire_,          news_,           parts.statistics,
-               options_},
+      context_{parts.self,      parts.store,      parts.ring, parts.peers,     parts.copies,
+               parts.standings, parts.choice,     parts.ways, parts.collector, parts.anti_entropy,
+               parts.delivery,  parts.quiet,      arrivals_,  wire_,           news_,
+               leases_,         parts.statistics, options_},
       losses_(parts.store.vnodes().losses()) {
   const std::map<TeamId, Duties> duties = DutiesByTeam();
   for (const TeamId& id : TeamStore::List(context_.store.engine())) {
@@ -27,9 +26,12 @@ Teams::Teams(const Parts& parts, const TeamOptions& options)
     dissolved_[id] = {std::move(team), true};
   }
   RingChanged(/*in_cluster=*/true, {});
+  context_.store.merger().SetWatcher(this);
 }
 
-Teams::~Teams() = default;
+Teams::~Teams() {
+  context_.store.merger().SetWatcher(nullptr);
+}
 
 // ---- which teams there are
 
@@ -99,10 +101,11 @@ void Teams::RingChanged(bool in_cluster, Time now) {
       continue;
     }
     at->second->Resign();
+    at->second->EndWrites();
     dissolved_[at->first] = {std::move(at->second), may_come_again(at->first)};
     at = teams_.erase(at);
   }
-  of_partition_.fill(nullptr);
+  const auto before = std::exchange(of_partition_, {});
   for (auto& [id, its] : duties) {
     std::unique_ptr<OwnTeam>& team = teams_[id];
     if (const auto ended = dissolved_.extract(id)) ended.mapped().first->replica().Dissolve(true);
@@ -113,6 +116,11 @@ void Teams::RingChanged(bool in_cluster, Time now) {
     for (const Partition partition : ListOf(team->duties().team.partitions))
       of_partition_[partition] = team.get();
     Touch(*team);
+  }
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    if (before[partition] == of_partition_[partition]) continue;
+    ++team_changes_[partition];
+    leases_.last_entry[partition] = 0;
   }
   // Erases the stored logs of teams that cannot come again. This node may be in another cluster
   // now, whose epochs begin anew, so the epochs in an old log would be wrong there.
@@ -126,50 +134,21 @@ void Teams::RingChanged(bool in_cluster, Time now) {
   LookAtAll();
 }
 
-// ---- decisions
+// ---- commands under a term
 
 OwnTeam& Teams::At(Partition partition) {
   storage::Check(of_partition_[partition] != nullptr, "a node decides only in its own teams");
   return *of_partition_[partition];
 }
 
-bool Teams::ReachesMajority(Partition partition, bool has_room) const {
-  size_t alive = 0;
-  size_t reached = 0;
-  const auto owners = context_.ring.OwnersOf(partition);
-  for (const NodeId owner : owners) {
-    const bool is_reached = owner == context_.self || (has_room ? context_.peers.IsWell(owner)
-                                                                : context_.peers.IsHealthy(owner));
-    reached += is_reached ? 1 : 0;
-    alive += is_reached || !context_.ring.IsGone(owner) ? 1 : 0;
-  }
-  return reached >= std::min(MajorityOf(owners.size()), alive);
-}
-
-Term Teams::Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now) {
+Term Teams::Enter(Partition partition) {
   OwnTeam* const team = of_partition_[partition];
-  if (team != nullptr && team->Enter(partition)) return team->term();
-  waiting_.push_back({ticket, partition, until_us});
-  next_us_ = std::min(next_us_, now.monotonic_us + options_.retry_us);
-  if (team != nullptr) Advance(*team, now);
-  return kNoTerm;
+  return team != nullptr && team->Enter(partition) ? team->term() : kNoTerm;
 }
 
-void Teams::Admit(Time now) {
-  if (waiting_.empty()) return;
-  std::vector<OwnTeam*> awaited;
-  std::erase_if(waiting_, [&](const Waiting& each) {
-    OwnTeam* const team = of_partition_[each.partition];
-    const bool is_over = now.monotonic_us >= each.until_us || !context_.store.Owns(each.partition);
-    if (is_over || (team != nullptr && team->Enter(each.partition))) {
-      admitted_.push_back({each.ticket, is_over ? kNoTerm : team->term()});
-      return true;
-    }
-    if (team != nullptr && std::ranges::count(awaited, team) == 0) awaited.push_back(team);
-    return false;
-  });
-  for (OwnTeam* const team : awaited) Advance(*team, now);
-  if (!waiting_.empty()) next_us_ = std::min(next_us_, now.monotonic_us + options_.retry_us);
+void Teams::AwaitTerm(Partition partition, Time now) {
+  OwnTeam* const team = of_partition_[partition];
+  if (team != nullptr && team->AwaitTerm(partition, now.monotonic_us)) Advance(*team, now);
 }
 
 void Teams::Leave(Partition partition, Term term) {
@@ -201,11 +180,34 @@ bool Teams::IsStalled(int64_t now_us) const {
                              [now_us](const OwnTeam* team) { return team->IsStalled(now_us); });
 }
 
-void Teams::Add(Partition partition, RequestId write, const KeyRef& ref, const Effect& effect,
-                std::string_view delta, Time now) {
+void Teams::Share(Partition partition, const KeyRef& ref, Time now) {
   OwnTeam& team = At(partition);
-  team.Add(write, ref, effect, delta, now);
+  if (team.IsShared(partition) || team.replica().HasOpened(ref)) return;
+  team.AddRecord(partition, ref, now);
   Touch(team);
+}
+
+OpenKeys::Capture Teams::Capture(Partition partition) {
+  return At(partition).replica().Capture();
+}
+
+bool Teams::TakesDeltas(Partition partition) {
+  return At(partition).replica().log().is_chosen_at_arrival();
+}
+
+void Teams::Add(Partition partition, const LoggedChange& change, Time now) {
+  OwnTeam& team = At(partition);
+  team.Add(partition, change, now);
+  Touch(team);
+}
+
+bool Teams::CarriesToAll(Partition partition) {
+  return At(partition).CarriesToAll();
+}
+
+bool Teams::HasWriteBefore(RequestId id) const {
+  return std::ranges::any_of(teams_,
+                             [id](const auto& each) { return each.second->HasWriteBefore(id); });
 }
 
 bool Teams::Carries(Partition partition, NodeId node) const {
@@ -216,6 +218,57 @@ void Teams::NoteWrite(Partition partition, NodeId by) {
   OwnTeam* const team = of_partition_[partition];
   if (team != nullptr && team->NoteWrite(partition, by)) Touch(*team);
 }
+
+void Teams::NoteOwnWrite(Partition partition, const KeyRef& ref, const Effect& effect) {
+  NoteWrite(partition, context_.self);
+  OwnTeam* const team = of_partition_[partition];
+  if (team == nullptr || !team->MustLog(partition)) return;
+  team->NoteCopy(partition, team->replica().AddRecord(ref, effect.dots, effect.pages), now_us_);
+  ++logged_merges_;
+  Touch(*team);
+}
+
+void Teams::On(const Merged& merged) {
+  const Partition partition = PartitionOfKey(merged.ref.key);
+  OwnTeam* const team = of_partition_[partition];
+  if (team == nullptr || !team->MustLog(partition)) return;
+  team->NoteCopy(partition, team->replica().AddMerge(merged), now_us_);
+  ++logged_merges_;
+  Touch(*team);
+}
+
+// ---- local reads
+
+bool Teams::MayRead(Partition partition, int64_t now_us) {
+  OwnTeam* const team = of_partition_[partition];
+  if (team == nullptr || !team->duties().serving[partition]) return false;
+  const bool may_read = team->MayRead(partition, now_us);
+  next_us_ = std::min(next_us_, team->next_us());
+  return may_read && context_.store.vnodes().losses() == losses_;
+}
+
+bool Teams::IsLeaseComing(Partition partition, int64_t now_us) const {
+  const OwnTeam* const team = of_partition_[partition];
+  return team != nullptr && team->term() == kNoTerm && team->lease().IsComing(now_us);
+}
+
+std::optional<ShownEntry> Teams::UnreleasedIn(Partition partition) const {
+  const OwnTeam* const team = of_partition_[partition];
+  const LogIndex index = leases_.last_entry[partition];
+  if (team == nullptr || index <= team->released()) return std::nullopt;
+  return ShownEntry{partition, index, team_changes_[partition]};
+}
+
+// A partition leaves its team only after the release of a seal.
+bool Teams::AwaitRelease(const ShownEntry& entry, int64_t now_us) {
+  if (entry.team != team_changes_[entry.partition]) return true;
+  OwnTeam& team = At(entry.partition);
+  if (entry.index <= team.released()) return true;
+  team.AwaitRelease(entry.index, now_us);
+  return false;
+}
+
+// ---- what other parts of the node have to know
 
 PartitionSet Teams::WithUnappliedWrites() const {
   PartitionSet partitions;
@@ -241,7 +294,17 @@ void Teams::Advance(OwnTeam& team, Time now) {
   Touch(team);
 }
 
+void Teams::NoteTime(Time now) {
+  now_us_ = now.monotonic_us;
+  if (leases_.started_us == 0) leases_.started_us = now_us_;
+}
+
+uint64_t Teams::PeerChanges() const {
+  return context_.peers.health().changes() + context_.peers.status().changes();
+}
+
 void Teams::FollowLosses(Time now) {
+  NoteTime(now);
   const auto losses = context_.store.vnodes().losses();
   if (std::exchange(losses_, losses) == losses) return;
   for (const auto& [id, team] : teams_) {
@@ -263,7 +326,6 @@ uint64_t Teams::On(NodeId from, const TeamTalk& part, Time now) {
   } else if (const auto team = teams_.find(message->team); team != teams_.end()) {
     team->second->On(from, *std::move(message), now);
     Advance(*team->second, now);
-    Admit(now);
   }
   return epoch;
 }
@@ -292,8 +354,7 @@ void Teams::OnTime(Time now) {
   if (now_us < NextDeadline()) return;
   has_changed_store_ |= arrivals_.OnTime(now_us);
   FollowLosses(now);
-  const auto peer_changes = context_.peers.health().changes();
-  const bool has_other_links = std::exchange(peer_changes_, peer_changes) != peer_changes;
+  const bool has_other_links = std::exchange(peer_changes_, PeerChanges()) != PeerChanges();
   const bool looks_at_all = has_other_links || now_us >= look_us_;
   if (looks_at_all) look_us_ = NextBeat(now_us, kLookEveryUs);
   next_us_ = INT64_MAX;
@@ -301,11 +362,10 @@ void Teams::OnTime(Time now) {
     if (looks_at_all || now_us >= team->next_us()) Advance(*team, now);
     next_us_ = std::min(next_us_, team->next_us());
   }
-  Admit(now);
 }
 
 int64_t Teams::NextDeadline() const {
-  if (peer_changes_ != context_.peers.health().changes()) return 0;
+  if (peer_changes_ != PeerChanges()) return 0;
   return std::min({next_us_, look_us_, arrivals_.NextDeadline()});
 }
 

@@ -1,5 +1,5 @@
 // Keeps an OwnTeam for each team in which this node is an owner (docs/terms-and-leases.md). It
-// finds the team of a partition or of a message, lets decisions wait for a term, and calls the
+// finds the team of a partition or of a message, and calls the
 // teams before and after the commit of each turn.
 #pragma once
 
@@ -10,17 +10,21 @@
 #include <vector>
 
 #include "cluster/decision/hand_over.h"
-#include "cluster/decision/own_team.h"
 
 namespace cartwheel::cluster {
 
-class Teams {
- public:
-  struct Admitted {
-    uint64_t ticket;
-    Term term;  // kNoTerm if this node has not become the coordinator in time
-  };
+class OwnTeam;
+struct Duties;
 
+// An entry that a local read may have shown. The read's reply waits until it is released.
+struct ShownEntry {
+  Partition partition = 0;
+  LogIndex index = 0;
+  uint64_t team = 0;  // tells the team from a later one of the same partition
+};
+
+class Teams final : private MergeWatcher {
+ public:
   struct Parts {
     NodeId self;
     Replica& store;
@@ -29,6 +33,7 @@ class Teams {
     const CopiesKnown& copies;
     Standings& standings;
     const CoordinatorChoice& choice;
+    const Ways& ways;
     TombstoneCollector& collector;
     AntiEntropy& anti_entropy;
     HintDelivery& delivery;
@@ -39,18 +44,16 @@ class Teams {
   // The objects that `parts` refers to must outlive this object. The constructor takes back the
   // entries that were open when this node last stopped.
   Teams(const Parts& parts, const TeamOptions& options);
-  ~Teams();
+  ~Teams() override;
 
-  // ---- decisions
+  // ---- commands under a term
 
-  // Whether a majority of the partition's owners is healthy, or else all owners that are not gone.
-  // With `has_room`, a peer whose disk is full does not count.
-  bool ReachesMajority(Partition partition, bool has_room) const;
-  // Begins a decision and returns its term, or kNoTerm if the decision has to wait. In that case
-  // TakeAdmitted gives the result under `ticket` later, at about `until_us` at the latest. The
-  // caller ends each decision that has got a term with Leave.
-  Term Enter(Partition partition, uint64_t ticket, int64_t until_us, Time now);
-  std::vector<Admitted> TakeAdmitted() { return std::exchange(admitted_, {}); }
+  // Begins a command and returns its term, or kNoTerm if this node cannot run it now. The caller
+  // ends each command that has got a term with Leave.
+  Term Enter(Partition partition);
+  // Makes this node take over. The caller calls it again about every TeamOptions::retry_us, for as
+  // long as a command waits.
+  void AwaitTerm(Partition partition, Time now);
   void Leave(Partition partition, Term term);
   // Whether this node may still decide on the partition under `term`. Another owner may have a
   // later term that this node has not heard of yet.
@@ -63,24 +66,45 @@ class Teams {
   // quiet moment (quiet.h) is then not worth waiting for.
   bool IsStalled(int64_t now_us) const;
 
-  // Capture, TakesDeltas, Add and Carries are for a partition whose term this node holds. The
-  // caller changes the replica while the result of Capture lives, and then calls Add.
-  OpenKeys::Capture Capture(Partition partition) { return At(partition).replica().Capture(); }
-  bool TakesDeltas(Partition partition) {
-    return At(partition).replica().log().is_chosen_at_arrival();
-  }
-  void Add(Partition partition, RequestId write, const KeyRef& ref, const Effect& effect,
-           std::string_view delta, Time now);
+  // The next six are for a partition whose term this node holds. The caller changes the replica
+  // while the result of Capture lives, and then calls Add. Before that it calls Share for each key
+  // that the command uses, which logs the key's record unless a majority is known to have it
+  // (catch_up.h).
+  void Share(Partition partition, const KeyRef& ref, Time now);
+  OpenKeys::Capture Capture(Partition partition);
+  bool TakesDeltas(Partition partition);
+  void Add(Partition partition, const LoggedChange& change, Time now);
   bool Carries(Partition partition, NodeId node) const;
+  bool CarriesToAll(Partition partition);
+  // Whether a logged write that began before `id` has no outcome yet.
+  bool HasWriteBefore(RequestId id) const;
   // Returns what has become of the logged writes. The caller removes the news that it has handled.
   LogNews& news() { return news_; }
 
   // Call this when this replica has stored a write that the node `by` has coordinated outside of
   // the log. The team's coordinator is told of it, unless it is `by` itself.
   void NoteWrite(Partition partition, NodeId by);
+  // Call this when this node has made a write outside of the log. Merges are noticed without a
+  // call.
+  void NoteOwnWrite(Partition partition, const KeyRef& ref, const Effect& effect);
+  // Grows with each such write or merge that this node adds to a log.
+  uint64_t logged_merges() const { return logged_merges_; }
   // Returns the team that decides on the partition or hands it over, or nullptr if this node is not
   // in that team.
   const OwnTeam* TeamOf(Partition partition) const { return of_partition_[partition]; }
+
+  // ---- local reads
+
+  void SetLeasesEnabled(bool is_enabled) { leases_.is_enabled = is_enabled; }
+  bool are_leases_enabled() const { return leases_.is_enabled; }
+  // See OwnTeam::MayRead, and for a follower OwnLease::IsComing.
+  bool MayRead(Partition partition, int64_t now_us);
+  bool IsLeaseComing(Partition partition, int64_t now_us) const;
+  // Returns the partition's last entry if that is not known to be released.
+  std::optional<ShownEntry> UnreleasedIn(Partition partition) const;
+  // Whether the entry is released. If not, the caller calls again in each turn, and after a probe
+  // step (peers.h) at the latest.
+  bool AwaitRelease(const ShownEntry& entry, int64_t now_us);
 
   // ---- what other parts of the node have to know
 
@@ -118,39 +142,37 @@ class Teams {
   void Committed(bool committed, Time now);
 
  private:
-  struct Waiting {
-    uint64_t ticket;
-    Partition partition;
-    int64_t until_us;
-  };
-
+  void On(const Merged& merged) override;
+  void NoteTime(Time now);
   OwnTeam& At(Partition partition);
   std::map<TeamId, Duties> DutiesByTeam() const;
   bool MayHaveLostLog(const Duties& duties) const;
   void Touch(OwnTeam& team);
   void Advance(OwnTeam& team, Time now);
   void FollowLosses(Time now);
-  void Admit(Time now);
   void TellVotes();
+  uint64_t PeerChanges() const;
 
   TeamOptions options_;
   Standings& standings_;
   TeamWire wire_;
   LogNews news_;
+  LeaseState leases_;
   const TeamContext context_;
   Arrivals arrivals_{context_};
   std::map<TeamId, std::unique_ptr<OwnTeam>> teams_;
   std::array<OwnTeam*, kPartitions> of_partition_{};
+  std::array<uint64_t, kPartitions> team_changes_{};  // how often each of these has changed
   // Teams that have ended, each with a flag that says whether its terms stay on the disk. They are
   // kept here until a commit has stored their end.
   std::map<TeamId, std::pair<std::unique_ptr<OwnTeam>, bool>> dissolved_;
   std::vector<OwnTeam*> touched_;  // the teams that may have changed in this turn
   std::vector<OwnTeam*> open_;     // the teams that had open keys after the last commit
-  std::vector<Waiting> waiting_;
-  std::vector<Admitted> admitted_;
   PartitionSet without_vote_;
   uint64_t losses_ = 0;  // the value of Vnodes::losses() on which the teams have last acted
   uint64_t peer_changes_ = 0;
+  uint64_t logged_merges_ = 0;
+  int64_t now_us_ = 0;  // of the last input
   bool has_changed_store_ = false;
   int64_t next_us_ = 0;
   int64_t look_us_ = 0;

@@ -20,12 +20,18 @@ void ClusterVersion::Learn(NodeId node, Protocol newest) {
   FindCommon();
 }
 
+void ClusterVersion::Assume(Protocol common) {
+  assumed_ = std::clamp(common, assumed_, kNewestProtocol);
+  FindCommon();
+}
+
 void ClusterVersion::FindCommon() {
   common_ = kNewestProtocol;
   for (const NodeId peer : peers_) {
     const auto said = newest_.find(peer);
-    common_ = std::min(common_, said == newest_.end() ? kOldestProtocol : said->second);
+    common_ = std::min(common_, said == newest_.end() ? assumed_ : said->second);
   }
+  if (!peers_.empty()) assumed_ = common_;
 }
 
 }  // namespace cartwheel::cluster

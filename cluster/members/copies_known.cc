@@ -24,6 +24,7 @@ std::optional<RebuildingReplicas> CopiesKnown::ForNewLink() const {
 }
 
 void CopiesKnown::On(NodeId from, const RebuildingReplicas& message) {
+  ++changes_;
   rebuilding_.erase(from);
   for (const Partition partition : message.partitions) rebuilding_[from].set(partition);
 }

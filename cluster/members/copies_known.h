@@ -39,7 +39,7 @@ class CopiesKnown {
   void On(NodeId from, const RebuildingReplicas& message);
   // Forgets the peer's last message, since the peer may have restarted. The peer sends a new
   // message over the new link if any of its replicas is not complete.
-  void PeerUp(NodeId peer) { rebuilding_.erase(peer); }
+  void PeerUp(NodeId peer) { changes_ += rebuilding_.erase(peer); }
 
   // `answers` says whether a node answers. `levels` has the R and W that clients ask for.
   CopiesCount Count(const Ring& ring, const std::function<bool(NodeId)>& answers,
@@ -48,6 +48,8 @@ class CopiesKnown {
   // to the node's last message. A node that has sent no message counts as complete.
   bool IsComplete(NodeId node, Partition partition) const;
   bool IsCompleteIn(NodeId node, const PartitionSet& partitions) const;
+  // Grows whenever these two may give another result.
+  uint64_t changes() const { return changes_; }
 
  private:
   const NodeId self_;
@@ -55,6 +57,7 @@ class CopiesKnown {
   // The incomplete partitions of each node that has any, this node included.
   std::map<NodeId, PartitionSet> rebuilding_;
   int64_t next_us_ = 0;
+  uint64_t changes_ = 0;
 };
 
 }  // namespace cartwheel::cluster

@@ -36,6 +36,18 @@ Steps StepsTo(const Topology& topology, const Topology& next) {
   return steps;
 }
 
+size_t CountSwitched(const Topology& topology) {
+  return static_cast<size_t>(std::ranges::count(topology.moves, MoveStep::kSwitch, &Move::step));
+}
+
+// Counts the switches of `topology` that `next` does not end.
+size_t CountStillSwitched(const Topology& topology, const Topology& next) {
+  return static_cast<size_t>(std::ranges::count_if(topology.moves, [&](const Move& move) {
+    return move.step == MoveStep::kSwitch &&
+           std::ranges::binary_search(next.moves, move.partition, {}, &Move::partition);
+  }));
+}
+
 bool IsOnItsWay(const Topology& topology, const Move& move, NodeId node) {
   const auto owners = RowOf(topology.owners, move.partition);
   return move.step == MoveStep::kPrepare && Contains(move.to, node) && !Contains(owners, node);
@@ -93,7 +105,12 @@ void MoveDriver::OnTime(int64_t now_us) {
     return Stop();
   }
   if (now_us < next_move_us_) return;
-  next_move_us_ = now_us + context_.options.move_every_us;
+  // Writes wait for the end of a switch. So the driver looks often while one is young.
+  constexpr int64_t kLooksAtSwitch = 25;
+  const int64_t every_us = context_.options.move_every_us;
+  const bool hurries =
+      CountSwitched(topology) > 0 && now_us - switched_us_ < context_.options.gather_moves_us;
+  next_move_us_ = now_us + (hurries ? every_us / kLooksAtSwitch : every_us);
   WatchMoves(now_us);
   MemberStates states = roster_.StatesOfMembers();
   if (now_us - moved_us_ < context_.options.gather_moves_us) HoldBackFetched(topology, states);
@@ -106,8 +123,14 @@ void MoveDriver::OnTime(int64_t now_us) {
                  true);
     return agreed_.Propose(Halted(topology, trouble), now_us);
   }
-  if (!next || IsToGatherMore(*next, now_us)) return;
+  if (!next) return;
+  const size_t going_on = CountStillSwitched(topology, *next);
+  const bool ends_all = going_on == 0 && CountSwitched(topology) > 0;
+  const bool ends_some = going_on < CountSwitched(topology) && now_us - moved_us_ >= every_us;
+  if (!ends_all && (hurries ? !ends_some : IsToGatherMore(*next, now_us))) return;
+  if (CountSwitched(*next) > going_on) switched_us_ = now_us;
   moved_us_ = now_us;
+  next_move_us_ = now_us + (CountSwitched(*next) > 0 ? every_us / kLooksAtSwitch : every_us);
   SayProgress(*next);
   agreed_.Propose(*std::move(next), now_us);
 }

@@ -70,7 +70,8 @@ class MoveDriver {
   const Roster& roster_;
   HaltWatch halt_watch_;
   int64_t next_move_us_ = 0;
-  int64_t moved_us_ = INT64_MIN / 2;  // when the last step was proposed
+  int64_t moved_us_ = INT64_MIN / 2;     // when the last step was proposed
+  int64_t switched_us_ = INT64_MIN / 2;  // the same for a step that has begun a switch
   // HasMovesToMake caches its result here, with the number of the record that the result is for
   // (AgreedTopology::Known::number).
   mutable uint64_t judged_number_ = 0;

@@ -8,6 +8,9 @@
 namespace cartwheel::cluster {
 
 void PeerHealth::SetPeers(std::span<const NodeId> peers) {
+  for (auto& [node, link] : peers_) {
+    if (std::ranges::count(peers, node) == 0) EndDoubt(link);
+  }
   peers_.SetPeers(peers);
   ++changes_;
 }
@@ -15,8 +18,8 @@ void PeerHealth::SetPeers(std::span<const NodeId> peers) {
 void PeerHealth::LinkUp(NodeId peer, int64_t now_us) {
   Link* const link = peers_.Find(peer);
   storage::Check(link != nullptr, "only a peer has a link");
+  EndDoubt(*link);
   *link = {.is_up = true, .heard_us = now_us, .worked_at_us = std::nullopt};
-  WaitForAgain(peer);
   ++changes_;
 }
 
@@ -24,7 +27,8 @@ void PeerHealth::LinkDown(NodeId peer) {
   Link* const link = peers_.Find(peer);
   storage::Check(link != nullptr, "only a peer has a link");
   link->is_up = false;
-  link->due_us = 0;
+  link->due_us = link->asked_us = 0;
+  EndDoubt(*link);
   ++changes_;
 }
 
@@ -42,8 +46,8 @@ void PeerHealth::Heard(NodeId node, int64_t now_us) {
   Link* const link = peers_.Find(node);
   if (link == nullptr) return;
   link->heard_us = now_us;
-  link->unheard_us = 0;
-  link->due_us = 0;
+  link->unheard_us = link->due_us = link->asked_us = 0;
+  EndDoubt(*link);
   changes_ += std::exchange(link->is_silent, false) ? 1 : 0;
 }
 
@@ -78,6 +82,7 @@ void PeerHealth::Postpone(int64_t by_us) {
   for (auto& [node, link] : peers_) {
     link.unheard_us += by_us;
     if (link.due_us != 0) link.due_us += by_us;
+    if (link.asked_us != 0) link.asked_us += by_us;
   }
 }
 
@@ -85,6 +90,7 @@ void PeerHealth::Postpone(int64_t by_us) {
 
 void PeerHealth::Silence(NodeId node, Link& link) {
   link.due_us = 0;
+  EndDoubt(link);
   if (std::exchange(link.is_silent, true)) return;
   silenced_.push_back(node);
   ++changes_;
@@ -127,6 +133,27 @@ void PeerHealth::JudgeAccused(int64_t now_us) {
       next_due_us_ = std::min(next_due_us_, due_us);
     }
   }
+}
+
+// ---- questions
+
+bool PeerHealth::Ask(NodeId node, int64_t asked_us, int64_t due_us) {
+  if (!Answers(node) || AskedAt(node) != 0) return false;
+  Link& link = *peers_.Find(node);
+  link.asked_us = asked_us;
+  link.due_us = link.due_us == 0 ? due_us : std::min(link.due_us, due_us);
+  next_due_us_ = std::min(next_due_us_, due_us);
+  return true;
+}
+
+int64_t PeerHealth::AskedAt(NodeId node) const {
+  const Link* const link = peers_.Find(node);
+  return link == nullptr ? 0 : link->asked_us;
+}
+
+void PeerHealth::Doubt(NodeId node) {
+  storage::Check(Answers(node) && AskedAt(node) != 0, "only a peer that owes an answer is doubted");
+  doubts_ += std::exchange(peers_.Find(node)->is_doubted, true) ? 0 : 1;
 }
 
 }  // namespace cartwheel::cluster

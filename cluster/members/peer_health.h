@@ -7,7 +7,6 @@
 // take each other for dead when it comes back.
 #pragma once
 
-#include <boost/container/flat_set.hpp>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -82,17 +81,27 @@ class PeerHealth {
   void JudgeAccused(int64_t now_us);
   int64_t NextDeadline() const { return next_due_us_; }
 
-  // A peer is *passed over* when its lease is revoked, and writes then do not wait for it. The
-  // caller ends that with WaitForAgain when the peer answers a copy or a ping in time. PassOver
-  // returns false if the peer was passed over already.
-  bool PassOver(NodeId node) { return passed_over_.insert(node).second; }
-  bool IsPassedOver(NodeId node) const { return passed_over_.contains(node); }
-  void WaitForAgain(NodeId node) { passed_over_.erase(node); }
+  // --- Questions, which find a silent peer sooner than the regular pings
+
+  // Notes that the peer owes the answer to a ping since `asked_us`, and accuses it with `due_us`.
+  // Returns false, and does nothing, if it owes such an answer already or Answers is false.
+  bool Ask(NodeId node, int64_t asked_us, int64_t due_us);
+  // Returns since when the peer owes an answer, or 0 if it owes none.
+  int64_t AskedAt(NodeId node) const;
+  // A peer is *doubted* when that answer is late. Commands then wait until it is heard or silent.
+  void Doubt(NodeId node);
+  bool IsDoubted(NodeId node) const {
+    const Link* const link = doubts_ == 0 ? nullptr : peers_.Find(node);
+    return link != nullptr && link->is_doubted;
+  }
+  bool has_doubts() const { return doubts_ > 0; }
 
  private:
   struct Link {
     bool is_up = false;
     bool is_silent = false;
+    bool is_doubted = false;
+    int64_t asked_us = 0;
     int64_t due_us = 0;  // the deadline that Accuse has set, or 0 if the peer is not accused
     int64_t heard_us = 0;
     int64_t unheard_us = 0;  // for how long since `heard_us` this node was too busy to listen
@@ -100,11 +109,12 @@ class PeerHealth {
   };
 
   void Silence(NodeId node, Link& link);
+  void EndDoubt(Link& link) { doubts_ -= std::exchange(link.is_doubted, false) ? 1 : 0; }
 
   const PeerLatency& latency_;
   PeerTable<Link> peers_;
   std::vector<NodeId> silenced_;
-  boost::container::flat_set<NodeId> passed_over_;
+  size_t doubts_ = 0;
   uint64_t changes_ = 0;
   int64_t next_due_us_ = INT64_MAX;
 };

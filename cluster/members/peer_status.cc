@@ -12,10 +12,11 @@ void PeerStatus::LinkUp(NodeId peer) {
 }
 
 void PeerStatus::SetPhase(NodeId node, PeerPhase phase) {
-  if (Said* const said = peers_.Find(node)) said->phase = phase;
+  if (Said* const said = peers_.Find(node)) changes_ += std::exchange(said->phase, phase) != phase;
 }
 
 void PeerStatus::SetFull(NodeId node, bool is_full) {
+  changes_ += IsFull(node) != is_full;
   if (Said* const said = peers_.Find(node)) said->is_full = is_full;
   if (node == self_) is_full_ = is_full;
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <span>
+#include <utility>
 
 #include "cluster/base/node_id.h"
 #include "cluster/base/slot.h"
@@ -34,7 +35,7 @@ class PeerStatus {
   void SetPhase(NodeId node, PeerPhase phase);
   // The phase that this node has told its peers.
   PeerPhase own_phase() const { return own_phase_; }
-  void SetOwnPhase(PeerPhase phase) { own_phase_ = phase; }
+  void SetOwnPhase(PeerPhase phase) { changes_ += std::exchange(own_phase_, phase) != phase; }
 
   // Whether the node's disk is full. Such a node stores no values, so writes go to other nodes
   // first. `node` may be this node.
@@ -43,6 +44,9 @@ class PeerStatus {
     return said == nullptr ? node == self_ && is_full_ : said->is_full;
   }
   void SetFull(NodeId node, bool is_full);
+
+  // Grows whenever a phase changes, or whether a disk is full.
+  uint64_t changes() const { return changes_; }
 
   // Returns the actor of the peer's replica, or an empty actor if the peer has not named one.
   ActorId ActorAt(NodeId node, Partition partition) const {
@@ -66,6 +70,7 @@ class PeerStatus {
   NodeId self_;
   PeerTable<Said> peers_;
   bool is_full_ = false;
+  uint64_t changes_ = 0;
   PeerPhase own_phase_ = PeerPhase::kServes;
 };
 

@@ -65,6 +65,53 @@ void Peers::Accuse(NodeId node, int64_t now_us) {
   if (health_.Accuse(node, now_us + options_.accused_answers_within_us)) Nudge(node, now_us);
 }
 
+void Peers::Probe(NodeId node, int64_t since_us, int64_t now_us) {
+  const int64_t unheard_us = now_us - std::max(since_us, health_.HeardAt(node));
+  if (unheard_us >= probe_step_us() + latency_.RoundTripTo(node))
+    Ask(node, now_us - probe_step_us(), /*calls_roll=*/!latency_.IsFar(node), now_us);
+}
+
+void Peers::On(NodeId /*from*/, const RollCall& /*message*/, Time now) {
+  AskAllNear(now.monotonic_us);
+}
+
+void Peers::Ask(NodeId node, int64_t asked_us, bool calls_roll, int64_t now_us) {
+  if (!health_.Ask(node, asked_us, asked_us + options_.probed_answers_within_us)) return;
+  Nudge(node, now_us);
+  std::erase_if(asked_, [node](const auto& each) { return each.first == node; });
+  asked_.emplace_back(node, calls_roll);
+  next_doubt_us_ = std::min(next_doubt_us_, asked_us + 2 * probe_step_us());
+}
+
+void Peers::AskAllNear(int64_t now_us) {
+  for (const NodeId peer : health_.Linked()) {
+    if (!latency_.IsFar(peer)) Ask(peer, now_us, /*calls_roll=*/false, now_us);
+  }
+}
+
+void Peers::DoubtLate(int64_t now_us) {
+  next_doubt_us_ = INT64_MAX;
+  bool calls_roll = false;
+  std::erase_if(asked_, [&](const auto& each) {
+    const NodeId node = each.first;
+    if (!health_.Answers(node) || health_.AskedAt(node) == 0) return true;
+    const int64_t due_us =
+        health_.AskedAt(node) + 2 * (probe_step_us() + latency_.RoundTripTo(node));
+    if (now_us < due_us) {
+      next_doubt_us_ = std::min(next_doubt_us_, due_us);
+      return false;
+    }
+    health_.Doubt(node);
+    calls_roll |= each.second;
+    return true;
+  });
+  if (!calls_roll) return;
+  AskAllNear(now_us);
+  for (const NodeId peer : health_.Linked()) {
+    if (version_.AllSpeak(kExactProtocol) && !latency_.IsFar(peer)) SendAnyway(peer, RollCall{});
+  }
+}
+
 // Whether the pings are so late that this node must have stood still.
 bool Peers::IsOverdue(int64_t now_us) const {
   return next_ping_us_ != 0 && now_us - next_ping_us_ > options_.ping_every_us;
@@ -81,6 +128,7 @@ void Peers::OnTime(int64_t now_us) {
   const bool stood_still = IsOverdue(now_us);
   if (stood_still) own_absence_.NoteStandstill(now_us);
   health_.JudgeAccused(now_us);
+  if (now_us >= next_doubt_us_) DoubtLate(now_us);
   if (now_us < next_ping_us_) return;
   const int64_t every_us =
       std::max(options_.ping_every_us,

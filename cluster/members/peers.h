@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
+#include "cluster/base/time.h"
 #include "cluster/members/cluster_version.h"
 #include "cluster/members/outbox.h"
 #include "cluster/members/own_absence.h"
@@ -18,6 +19,7 @@
 #include "cluster/members/peer_status.h"
 #include "cluster/members/peer_table.h"
 #include "cluster/ring/ring.h"
+#include "cluster/wire/owner_talk.h"
 
 namespace cartwheel::cluster {
 
@@ -32,6 +34,7 @@ class Peers {
     // intervals.
     int64_t silent_intervals = 3;
     int64_t accused_answers_within_us = 500'000;
+    int64_t probed_answers_within_us = 250'000;
     // While more than this many bytes wait to be sent to a peer, new requests go to other nodes.
     size_t max_backlog_bytes = 64UL << 20;
   };
@@ -77,8 +80,17 @@ class Peers {
   // Call it when other nodes say that the peer does not answer. This node pings the peer, which
   // becomes silent unless it is heard within Options::accused_answers_within_us.
   void Accuse(NodeId node, int64_t now_us);
+  // Call it every probe_step_us() while this node waits for the peer, since `since_us`. After one
+  // such step without a sign of life the peer is pinged. After the next it is doubted, and all
+  // members get a RollCall. After Options::probed_answers_within_us it is silent.
+  void Probe(NodeId node, int64_t since_us, int64_t now_us);
+  int64_t probe_step_us() const { return options_.probed_answers_within_us * 2 / 25; }
+  void On(NodeId from, const RollCall& message, Time now);
+
   void OnTime(int64_t now_us);
-  int64_t NextDeadline() const { return std::min(next_ping_us_, health_.NextDeadline()); }
+  int64_t NextDeadline() const {
+    return std::min({next_ping_us_, next_doubt_us_, health_.NextDeadline()});
+  }
   void PingAnswered(NodeId node, int64_t pinged_us) { own_absence_.NoteReached(node, pinged_us); }
   // Whether this node was absent itself, and has not reached the peer since (own_absence.h).
   bool IsUnreached(NodeId node, int64_t now_us) const {
@@ -88,6 +100,9 @@ class Peers {
  private:
   bool IsOverdue(int64_t now_us) const;
   bool IsAlone() const;
+  void Ask(NodeId node, int64_t asked_us, bool calls_roll, int64_t now_us);
+  void AskAllNear(int64_t now_us);
+  void DoubtLate(int64_t now_us);
 
   NodeId self_;
   Options options_;
@@ -99,6 +114,10 @@ class Peers {
   Outbox outbox_{options_.max_backlog_bytes};
   PeerTable<int64_t> nudged_us_;
   int64_t next_ping_us_ = 0;
+  // The peers that owe an answer and are not doubted yet, each with whether its doubt calls the
+  // roll.
+  std::vector<std::pair<NodeId, bool>> asked_;
+  int64_t next_doubt_us_ = INT64_MAX;
 };
 
 }  // namespace cartwheel::cluster

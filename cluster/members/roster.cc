@@ -160,7 +160,7 @@ NodeId Roster::Proposer() const {
   if (agreed_.topology() == nullptr) return kNoNode;
   NodeId first = kNoNode;
   for (const NodeId voter : agreed_.stored().record.voters) {
-    if (voter != context_.options.self && !IsLinked(voter)) continue;
+    if (voter != context_.options.self && (!IsLinked(voter) || silent_.contains(voter))) continue;
     if (first == kNoNode) first = voter;
     // Prefer a voter that reports no trouble: with a full disk it could not store its own proposal.
     const MemberNews* const news = NewsOf(voter);

@@ -25,12 +25,20 @@ class Standings {
       : self_(self), ring_(ring), peers_(peers) {}
 
   // Works out this node's own standing, and sends it to the peers if it has changed.
-  void Look(const Hints& hints);
+  void Look(const Hints& hints, int64_t now_us);
   // Sets the partitions in whose teams this node's vote does not count, because the node has lost
   // its part of the team's log. The next Look tells the peers.
   void SetWithoutVote(const PartitionSet& partitions);
-  void PeerUp(NodeId peer, const Hints& hints);
-  void On(NodeId from, Standing message);
+  // The same for Standing::without_way.
+  void SetWithoutWay(const PartitionSet& partitions);
+  void PeerUp(NodeId peer, const Hints& hints, int64_t now_us);
+  void On(NodeId from, Standing message, int64_t now_us);
+
+  // Grows whenever a standing changes.
+  uint64_t changes() const { return changes_; }
+  // Returns when the latest loss of a link began that this node knows of: when the link closed, or
+  // when the question was asked that has got no answer.
+  int64_t latest_loss_us() const { return latest_loss_us_; }
 
   bool has_nothing_to_say() const { return said_.empty(); }
   // Whether `node` says that it does not reach `other`.
@@ -40,17 +48,19 @@ class Standings {
   // Whether another member still has hints for `node` from the time when `node` was away.
   bool IsBehind(NodeId node) const;
   bool HasVote(NodeId node, const PartitionSet& partitions) const;
+  bool HasWay(NodeId node, Partition partition) const;
 
  private:
   struct Said {
     Standing standing;
     PartitionSet without_vote;
+    PartitionSet without_way;
   };
 
   // Returns the node's standing, or nullptr if the standing is empty or the node does not answer.
   const Said* SaidBy(NodeId node) const;
   void Note(NodeId from, const Standing& message);
-  void TellAll();
+  void TellAll(int64_t now_us);
 
   NodeId self_;
   const Ring& ring_;
@@ -63,6 +73,10 @@ class Standings {
   std::map<NodeId, uint64_t> heard_sequence_;
   uint64_t sequence_ = 0;
   std::vector<Partition> without_vote_;
+  std::vector<Partition> without_way_;
+  bool is_exact_ = false;  // as the peers were last told
+  uint64_t changes_ = 0;
+  int64_t latest_loss_us_ = 0;
   // The peers to which this node has delivered all its hints since they were last away.
   std::set<NodeId> caught_up_;
   uint64_t peer_changes_ = UINT64_MAX;  // PeerHealth::changes() at the last call of Look

@@ -106,6 +106,10 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
   return value;
 }
 
+bool IsDue(const Container& container, ExpireAt gone_at, int64_t now_ms) {
+  return IsExpired(gone_at, now_ms) && gone_at != Eras(container).expired_at();
+}
+
 ExpireAt GoneAt(const Container& container) {
   if (HasMarks(container)) [[unlikely]] {
     const Container shown = AsShown(container);

@@ -37,4 +37,8 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
 // the key is written again. Returns kNoExpiry if one of them never expires, or if there are none.
 ExpireAt GoneAt(const Container& container);
 
+// Whether the key, which is gone at `gone_at`, is hidden only by the clock. No write says yet that
+// it has expired, so a node with a slower clock still shows it.
+bool IsDue(const Container& container, ExpireAt gone_at, int64_t now_ms);
+
 }  // namespace cartwheel::cluster

@@ -1,8 +1,10 @@
 // Watches for the versions of the plain SETs that this node has forwarded to a coordinator. Such a
-// version is known by its key and by the time that this node gave it (record/retraction.h). If the
+// version is known by its key and by the time that this node gave it. If the
 // coordinator is lost before it answers, this class tells whether the version has arrived here.
 #pragma once
 
+#include <algorithm>
+#include <boost/container/small_vector.hpp>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <optional>
@@ -14,28 +16,49 @@ namespace cartwheel::cluster {
 
 class AwaitedVersions {
  public:
-  void Await(const KeyRef& ref, Hlc time) { dots_[IdOf(UseHashOf(ref), time)].reset(); }
-  void Forget(const KeyRef& ref, Hlc time) { dots_.erase(IdOf(UseHashOf(ref), time)); }
-  // Returns the dot of the awaited version, or nullopt if no copy has brought that version. A dot
-  // does not prove that the version is stored here: the merge or its commit may have failed.
-  std::optional<Dot> DotOf(const KeyRef& ref, Hlc time) const {
-    const auto found = dots_.find(IdOf(UseHashOf(ref), time));
-    return found == dots_.end() ? std::nullopt : found->second;
+  // What has become of an awaited version.
+  struct Fate {
+    // Its dot, if a copy has brought it. The merge or its commit may have failed.
+    std::optional<Dot> dot;
+    // Whether a copy has brought several writes of the key at once, of which a later one may have
+    // replaced this version. Also true if the version is not awaited.
+    bool may_be_hidden = false;
+  };
+
+  void Await(const KeyRef& ref, Hlc time) { keys_[UseHashOf(ref)].push_back({time, {}}); }
+  void Forget(const KeyRef& ref, Hlc time) {
+    const auto key = keys_.find(UseHashOf(ref));
+    if (key == keys_.end()) return;
+    const auto awaited = std::ranges::find(key->second, time, &Awaited::time);
+    if (awaited != key->second.end()) key->second.erase(awaited);
+    if (key->second.empty()) keys_.erase(key);
   }
 
-  // Call with each copy that another node brings.
-  void Note(std::string_view store_key, const Container& copy) {
-    if (dots_.empty()) return;
-    for (const Version& version : copy.versions) {
-      const auto found = dots_.find(IdOf(UseHashOf(store_key), version.hlc));
-      if (found != dots_.end() && !found->second) found->second = version.dot;
+  Fate FateOf(const KeyRef& ref, Hlc time) const {
+    const auto key = keys_.find(UseHashOf(ref));
+    if (key == keys_.end()) return {.dot = std::nullopt, .may_be_hidden = true};
+    const auto awaited = std::ranges::find(key->second, time, &Awaited::time);
+    return awaited == key->second.end() ? Fate{std::nullopt, true} : awaited->fate;
+  }
+
+  // Call with each copy that another node brings, and the number of its dots.
+  void Note(std::string_view store_key, const Container& copy, size_t dots) {
+    const auto key = keys_.empty() ? keys_.end() : keys_.find(UseHashOf(store_key));
+    if (key == keys_.end()) return;
+    for (auto& [time, fate] : key->second) {
+      fate.may_be_hidden |= dots > 1;
+      const auto version = std::ranges::find(copy.versions, time, &Version::hlc);
+      if (version != copy.versions.end() && !fate.dot) fate.dot = version->dot;
     }
   }
 
  private:
-  static uint64_t IdOf(uint64_t hash_of_key, Hlc time) { return hash_of_key ^ time.bits; }
+  struct Awaited {
+    Hlc time;
+    Fate fate;
+  };
 
-  boost::unordered_flat_map<uint64_t, std::optional<Dot>> dots_;
+  boost::unordered_flat_map<uint64_t, boost::container::small_vector<Awaited, 1>> keys_;
 };
 
 }  // namespace cartwheel::cluster

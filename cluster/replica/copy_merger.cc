@@ -25,15 +25,29 @@ void ForEachPart(const Container& changed, const auto& each) {
 
 // ---- copies
 
+auto CopyMerger::Watched(const MergeWatcher::Merged& merged, const auto& merge) {
+  const ChangeFeed::Position before = records_.feed().end();
+  const auto result = merge();
+  if (watcher_ != nullptr && records_.feed().end() != before) watcher_->On(merged);
+  return result;
+}
+
 std::expected<bool, Refusal> CopyMerger::MergeCopy(const KeyRef& ref, const Container& copy,
                                                    std::span<const Dot> dots, int64_t now_ms,
                                                    Cause cause, const Floor& floor) {
+  return Watched({ref, copy, dots},
+                 [&] { return MergeUnwatched(ref, copy, dots, now_ms, cause, floor); });
+}
+
+std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const Container& copy,
+                                                        std::span<const Dot> dots, int64_t now_ms,
+                                                        Cause cause, const Floor& floor) {
   if (refuses_values_ && !copy.IsDeleted()) return std::unexpected(Refusal::kFull);
   if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(copy, now_ms);
   StoredRecord& record = record_;
   EncodeStoreKey(ref, record.store_key);
-  awaited_versions_.Note(record.store_key, copy);
+  awaited_versions_.Note(record.store_key, copy, dots.size());
   records_.LoadToChange(record);
   if (record.state == StoredRecord::State::kDamaged) DropDamaged(record);
   if (record.state == StoredRecord::State::kDamaged) return std::unexpected(Refusal::kFailed);
@@ -144,6 +158,8 @@ bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const 
     if (changed.paging) brought.Join(part.context);
   });
   ReceiveAll(partition, changed.paging ? brought : changed.context, dots);
+  if (watcher_ != nullptr && made == DeltaApplier::Made::kNow)
+    watcher_->On({ref, changed, dots, &delta});
   return true;
 }
 
@@ -166,11 +182,18 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::Reconcile(const KeyRe
                                                                      std::span<const Dot> dots,
                                                                      Gone gone, int64_t now_ms,
                                                                      NodeId from) {
+  return Watched({ref, theirs, dots},
+                 [&] { return ReconcileUnwatched(ref, theirs, dots, gone, now_ms, from); });
+}
+
+std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::ReconcileUnwatched(
+    const KeyRef& ref, const Container& theirs, std::span<const Dot> dots, Gone gone,
+    int64_t now_ms, NodeId from) {
   if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(theirs, now_ms);
   StoredRecord& record = record_;
   EncodeStoreKey(ref, record.store_key);
-  awaited_versions_.Note(record.store_key, theirs);
+  awaited_versions_.Note(record.store_key, theirs, SIZE_MAX);
   const Partition partition = record.partition();
   if (records_.vnodes().IsBehind(partition, theirs.context)) {
     records_.RotateAll();

@@ -28,6 +28,20 @@
 
 namespace cartwheel::cluster {
 
+// Is told of each merge that may have changed what a key shows, when that merge is over.
+class MergeWatcher {
+ public:
+  struct Merged {
+    KeyRef ref;
+    const Container& copy;
+    std::span<const Dot> dots;
+    const Delta* in_place = nullptr;  // if set, `copy` is only what this delta has changed
+  };
+
+  virtual ~MergeWatcher() = default;
+  virtual void On(const Merged& merged) = 0;
+};
+
 class CopyMerger {
  public:
   // All arguments must outlive the merger.
@@ -41,6 +55,9 @@ class CopyMerger {
         promises_(promises),
         clock_(clock),
         deltas_(pages) {}
+
+  // Returns the watcher that was set before. Either may be nullptr.
+  MergeWatcher* SetWatcher(MergeWatcher* watcher) { return std::exchange(watcher_, watcher); }
 
   // --- Copies
 
@@ -72,6 +89,10 @@ class CopyMerger {
   // While `refuse` is set, MergeCopy takes only copies that delete, and MakeInPlace takes no delta.
   void RefuseValues(bool refuse) { refuses_values_ = refuse; }
   bool refuses_values() const { return refuses_values_; }
+  // Whether MergeCopy refuses every copy of the key for now.
+  bool TakesNoCopy(const KeyRef& ref) const {
+    return page_work_.IsHeld(ref) || records_.open_keys().Has(ref);
+  }
   AwaitedVersions& awaited_versions() { return awaited_versions_; }
 
   // --- Comparisons and rebuilds
@@ -108,10 +129,14 @@ class CopyMerger {
   void OnCommit();
 
  private:
+  std::expected<bool, Refusal> MergeUnwatched(const KeyRef& ref, const Container& copy,
+                                              std::span<const Dot> dots, int64_t now_ms,
+                                              Cause cause, const Floor& floor);
+  std::expected<Reconciled, Refusal> ReconcileUnwatched(const KeyRef& ref, const Container& theirs,
+                                                        std::span<const Dot> dots, Gone gone,
+                                                        int64_t now_ms, NodeId from);
+  auto Watched(const MergeWatcher::Merged& merged, const auto& merge);
   bool TakesDeltas(const KeyRef& ref, const Container& changed, std::span<const Dot> dots);
-  bool TakesNoCopy(const KeyRef& ref) const {
-    return page_work_.IsHeld(ref) || records_.open_keys().Has(ref);
-  }
   std::optional<Container> Merge(const StoredRecord& record, const Container& copy,
                                  const Floor& floor);
   std::expected<Reconciled, Refusal> MergePaged(StoredRecord& record, const Container& theirs,
@@ -138,6 +163,7 @@ class CopyMerger {
   LateWrites late_writes_;
   std::vector<Partition> doubted_;
   bool refuses_values_ = false;
+  MergeWatcher* watcher_ = nullptr;
   // Buffers that each public call reuses. The two strings hold the value of a counter as text,
   // before and after a merge.
   StoredRecord record_;

@@ -99,7 +99,8 @@ void KeyWriter::FollowEra(const Change& change, const Before& before) {
   if (replaces && (options_.rivals != Rivals::kUnheard || !(creates || change.vanishes()))) return;
   Container& container = record_.container;
   const Eras eras(container);
-  const bool has_expired = creates && (container.HoldsCollection() || container.counter.IsLive()) &&
+  const bool has_expired = (creates || (change.vanishes() && !before.type)) &&
+                           (container.HoldsCollection() || container.counter.IsLive()) &&
                            IsExpired(GoneAt(container), options_.now_ms);
   spares_hidden_ = eras.hides_any() || has_expired;
   const ActorId self = records_.vnodes().Of(record_.partition()).actor;

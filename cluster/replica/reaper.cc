@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cluster/record/shown_value.h"
 #include "storage/checksum.h"
 
 namespace cartwheel::cluster {
@@ -10,6 +11,12 @@ namespace {
 uint64_t IdOfExpiry(const KeyRef& ref, ExpireAt expire_at) {
   const uint64_t number = static_cast<uint64_t>(expire_at) * kMaxDatabases + ref.database;
   return storage::ChecksumOf(ref.key, 0) + number;
+}
+
+// An increment leaves the version and its expiry as they are. If an owner that has missed the
+// increment dropped the version, the increment would be left, and would never expire.
+bool MayBeCounted(const Version& version) {
+  return IntegerIn(version.bytes).has_value();
 }
 
 }  // namespace
@@ -36,7 +43,7 @@ std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
 }
 
 // Removes the expired data of `record_`. Returns false if they stay: a node with peers only adds a
-// collection or counter to `expired_collections_`.
+// collection, a counter or a number to `expired_collections_`.
 bool Reaper::Take(int64_t now_ms) {
   if (records_->ownership().alone) {
     pages_->EraseRecord(record_);
@@ -46,7 +53,8 @@ bool Reaper::Take(int64_t now_ms) {
       pages_->Clear(*large, Cleared(pages_->DotsAround(*large)), /*is_all=*/true);
     return true;
   }
-  if (record_.container.HoldsCollection() || record_.container.counter.IsLive()) {
+  if (record_.container.HoldsCollection() || record_.container.counter.IsLive() ||
+      std::ranges::any_of(record_.container.versions, MayBeCounted)) {
     const uint64_t in_pages =
         record_.container.paging ? pages_->Open(record_).directory.bytes() : 0;
     expired_collections_.push_back({record_.database(), std::string(record_.key()), record_.gone_at,

@@ -160,6 +160,12 @@ bool Replica::MayExpire(const KeyRef& ref) {
   return record && PeekMayBeHidden(*record);
 }
 
+bool Replica::IsDue(const KeyRef& ref, int64_t now_ms) {
+  if (records_->counts()[ref.database].expires == 0 || !MayExpire(ref)) return false;
+  LoadPacked(ref, loaded_.record);
+  return cluster::IsDue(loaded_.container(), loaded_.record.gone_at, now_ms);
+}
+
 bool Replica::EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out) {
   if (!LoadContainer(ref, loaded_)) return false;
   if (const LargeCollection* const large = LargeOf(loaded_)) {

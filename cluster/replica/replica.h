@@ -136,6 +136,8 @@ class Replica {
   bool IsDamaged(const KeyRef& ref);
   // Returns false if a quick look shows that no value of the key has an expiry.
   bool MayExpire(const KeyRef& ref);
+  // Whether the key is stored and due (shown_value.h).
+  bool IsDue(const KeyRef& ref, int64_t now_ms);
 
   // ---- writing
 

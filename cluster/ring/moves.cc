@@ -119,11 +119,16 @@ struct Round {
 
 bool IsAdopted(const Round& round, const Move& move) {
   if (IsPlanted(Mutation::kSkipsAdoption)) return true;
-  const bool skips_source =
-      IsPlanted(move.step == MoveStep::kPrepare ? Mutation::kSkipsSource : Mutation::kSkipsLeaver);
   const uint64_t epoch = round.topology.epochs[move.partition];
-  return round.TheyAre(RowOf(round.topology.owners, move.partition), move.to, !skips_source,
-                       [&](NodeId node) { return round.HasAdopted(node, epoch); });
+  const Row from = RowOf(round.topology.owners, move.partition);
+  const auto has_adopted = [&](NodeId node) { return round.HasAdopted(node, epoch); };
+  if (move.step == MoveStep::kPrepare)
+    return round.TheyAre(from, move.to, !IsPlanted(Mutation::kSkipsSource), has_adopted);
+  // Writes wait during the switch, so it waits for no particular node. An owner that leaves and has
+  // not heard of it shows nothing old: the seal has ended its lease.
+  return round.InEachRegion(from, move.to, [&](size_t, Row before, Row after) {
+    return round.EnoughAre(before, has_adopted) && round.EnoughAre(after, has_adopted);
+  });
 }
 
 bool HaveAllArrived(const Round& round, const Move& move) {

@@ -3,10 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "cluster/base/node_id.h"
 #include "cluster/record/term.h"
 
 namespace cartwheel::cluster {
@@ -30,6 +33,9 @@ struct LogPromise {
   Term log_term = kNoTerm;
   LogIndex start = 0;  // the index before that of the first entry in `entries`
   std::vector<std::string_view> entries{};
+  // The leases that the sender has granted, each with the microseconds that it may still last. With
+  // nullopt the sender does not tell. TeamLog leaves this field to its caller.
+  std::optional<std::vector<std::pair<NodeId, int64_t>>> leases{};
 
   bool operator==(const LogPromise&) const = default;
 };
@@ -39,7 +45,7 @@ struct LogAppend {
   Term term = kNoTerm;
   uint64_t epoch = 0;         // the epoch of the topology that the coordinator knows
   bool is_unanimous = false;  // all owners have promised the term
-  LogIndex start = 0;         // a majority has applied the entries up to this index
+  LogIndex start = 0;         // the entries up to this index are released
   LogIndex chosen = 0;
   LogIndex after = 0;  // the index before that of the first entry in `entries`
   std::vector<std::string_view> entries{};

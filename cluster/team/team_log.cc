@@ -308,12 +308,23 @@ void TeamLog::Seal() {
 
 bool TeamLog::IsSealed(uint64_t epoch) const {
   return epoch_ >= epoch &&
-         (state_.applied >= coordinator().seal || IsPlanted(Mutation::kLogHandsOverUnsealed));
+         (state_.log.start >= coordinator().seal || IsPlanted(Mutation::kLogHandsOverUnsealed));
 }
 
 LogIndex TeamLog::AppliedBy(NodeId follower) const {
   const auto found = coordinator().followers.find(follower);
   return found == coordinator().followers.end() ? 0 : found->second.applied;
+}
+
+LogIndex TeamLog::AppliedByMajority() const {
+  if (IsPlanted(Mutation::kLogRetiresWhenChosen)) return state_.applied;
+  return ReachedByMajority(&Progress::applied, state_.applied);
+}
+
+bool TeamLog::IsExcluded(NodeId follower) const {
+  const auto found = coordinator().followers.find(follower);
+  return found != coordinator().followers.end() &&
+         found->second.stage == Progress::Stage::kExcluded;
 }
 
 std::vector<NodeId> TeamLog::Excluded() const {
@@ -366,11 +377,7 @@ std::optional<std::string_view> TeamLog::NextChosen() {
 }
 
 const LogState* TeamLog::TakeUnsaved() {
-  if (coordinates()) {
-    applied_by_majority_ = IsPlanted(Mutation::kLogRetiresWhenChosen)
-                               ? state_.applied
-                               : ReachedByMajority(&Progress::applied, state_.applied);
-  }
+  if (coordinates()) applied_by_majority_ = coordinator().released.value_or(AppliedByMajority());
   const LogIndex retired = std::min(applied_by_majority_, state_.applied);
   for (LogEntries& log = state_.log; log.start < retired; ++log.start) {
     log.entries.pop_front();

@@ -1,6 +1,7 @@
 // One owner's part in the log of its team. The log decides whether the effects of a decision exist.
 // The rules are those of Viewstamped Replication (Liskov and Cowling, 2012),
-// but an entry leaves the log as soon as a majority has applied it: repair brings it to the others.
+// but an entry leaves the log when it is *released*: a majority has applied it, and the caller does
+// not hold it back. Repair brings it to the others.
 //
 // To this class an entry is only bytes. In each turn the caller: calls the inputs; applies the
 // entries from NextChosen; stores the state from TakeUnsaved in the same commit; then sends the
@@ -124,13 +125,19 @@ class TeamLog {
   // have seen the replica and all entries that are not applied yet. A decision that changes nothing
   // adds an empty entry. The reply to a decision has to wait until its entry is applied.
   LogIndex Add(std::string entry);
-  // Whether this coordinator has adopted `epoch` and applied its seal (see SetEpoch). Then every
+  // Whether this coordinator has adopted `epoch` and released its seal (see SetEpoch). Then every
   // later coordinator knows the epoch, and each earlier entry that will ever be chosen is applied
   // here. Once the coordinator has also caught up, it can hand over the partitions that leave.
   bool IsSealed(uint64_t epoch) const;
   // Returns the index up to which the follower has reported that it has applied the log, or 0 if
   // the follower is not linked.
   LogIndex AppliedBy(NodeId follower) const;
+  // Returns the index up to which a majority, with this owner, has applied the log.
+  LogIndex AppliedByMajority() const;
+  // Releases the entries up to `index`, which a majority must have applied. Until its first call in
+  // a term, all such entries are released.
+  void Release(LogIndex index) { coordinator().released = index; }
+  bool IsExcluded(NodeId follower) const;
   // Returns the linked owners that refuse to follow because they have lost data. Such an owner
   // follows again in a new term, once it is complete and all owners are linked.
   std::vector<NodeId> Excluded() const;
@@ -192,6 +199,7 @@ class TeamLog {
     std::set<NodeId> promises{};
     std::map<NodeId, Progress> followers{};
     bool is_heartbeat_due = false;
+    std::optional<LogIndex> released{};
   };
 
   void On(NodeId from, const LogPrepare& message);

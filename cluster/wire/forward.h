@@ -71,9 +71,17 @@ struct Forward {
   // Whether an earlier command of the same client has to run first: a write of the key, or the
   // script before this one in its chain. It is never set together with `user`.
   bool follows = false;
-  // The time that the versions of a plain SET get. With it the gateway can retract these versions
-  // (record/retraction.h). It is never set together with `user`.
+  // The time that the versions of a plain SET get, by which the gateway knows these versions. It is
+  // never set together with `user`.
   Hlc stamp{};
+  // Whether the command needs a lease or the term of its team. Otherwise it is sloppy.
+  bool is_exact = false;
+  // Whether the sender holds the client's later writes of the key back until this one is answered.
+  // The receiver may then refuse the command at once.
+  bool is_alone_in_line = false;
+  uint8_t relays = 0;  // how many nodes have passed the command on for its gateway
+
+  static constexpr uint8_t kMostRelays = 2;
 
   // The type number of a Forward that has `sent_us` and `within_us`.
   static constexpr uint8_t kTimedType = 51;
@@ -90,7 +98,11 @@ struct Forward {
     bool follows = m.follows && !has_user;
     bool has_stamp = m.stamp != Hlc{} && !has_user;
     bool has_named = !m.session.named.empty();
-    io.LastBits(has_user, follows, has_stamp, has_named).Set(m.follows, follows);
+    bool once = m.relays == 1;
+    bool twice = m.relays == 2;
+    io.LastBits(has_user, follows, has_stamp, has_named, m.is_exact, m.is_alone_in_line, once,
+                twice);
+    io.Set(m.follows, follows).Require(!once || !twice).Set(m.relays, twice ? 2 : once ? 1 : 0);
     io.Require(!has_user || (!follows && !has_stamp));
     io.If(has_user, m.user, [&](auto& user) { io.Bytes(user); });
     io.If(has_stamp, m.stamp.bits,

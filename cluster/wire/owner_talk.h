@@ -16,8 +16,8 @@
 
 namespace cartwheel::cluster {
 
-// The sender wants a lease for these partitions. It asks whether the receiver's received dots
-// differ from its own.
+// A member of release 0.4 wants a lease for these partitions. It asks whether the receiver's
+// received dots differ from its own.
 struct LeaseRequest {
   struct OfPartition {
     Partition partition = 0;
@@ -110,15 +110,33 @@ struct Standing {
   // The partitions of the teams in whose log the sender has lost data, so that its vote does not
   // count.
   std::vector<Partition> without_vote{};
+  // Whether all members speak kExactProtocol, as far as the sender knows. The remaining fields are
+  // sent only then.
+  bool is_exact = false;
+  // The partitions of which the sender itself reaches no owner that hears a majority.
+  std::vector<Partition> without_way{};
+  int64_t lost_for_us = 0;  // how long ago the latest loss of a link began that the sender knows of
 
   static void Fields(auto& io, auto& m) {
     io.Varint(m.sequence).Ascending(m.unreached).Ascending(m.behind);
     io.Ascending(m.missing_receiver).Ascending(m.without_vote);
+    if (!io.Continues(m.is_exact)) return;
+    io.Set(m.is_exact, true).Ascending(m.without_way).Microseconds(m.lost_for_us);
   }
   bool operator==(const Standing&) const = default;
 };
 constexpr MessageKind<Standing> KindOf(MessageType<81>) {
   return {"Standing"};
+}
+
+// The sender misses an answer of some member. The receiver pings all members of its region, so that
+// all learn at about the same time who is silent.
+struct RollCall {
+  static void Fields(auto& /*io*/, auto& /*m*/) {}
+  bool operator==(const RollCall&) const = default;
+};
+constexpr MessageKind<RollCall> KindOf(MessageType<90>) {
+  return {"RollCall"};
 }
 
 // The sender's horizons (repair/horizons.h). The sender keeps no hints and no tombstones for the

@@ -12,6 +12,8 @@ namespace cartwheel::cluster {
 using Protocol = uint16_t;
 inline constexpr Protocol kOldestProtocol = 4;
 inline constexpr Protocol kNewestProtocol = 5;
+// From this protocol on, every write is an entry of its team's log, and a lease belongs to a term.
+inline constexpr Protocol kExactProtocol = 5;
 
 // Returns nullopt if this node speaks one of the protocols from `oldest` to `newest`. Otherwise it
 // returns the reason and the cure, as the rest of a sentence that begins with the other node.

@@ -30,12 +30,13 @@ struct CallOptions {
   std::optional<std::string> user{};
   bool follows = false;
   cluster::Hlc stamp{};
-  // If this call is the second attempt of a plain SET (second_attempt.h), this is the lost
-  // coordinator that got the first attempt. For all other calls it is kNoNode.
-  cluster::NodeId lost_at = cluster::kNoNode;
-  // Whether this read of an open key joins the log as a plain write would, instead of waiting until
-  // the key is closed. It then runs at once, and fails if the entry is taken back.
-  bool joins_log = false;
+  bool is_second_attempt = false;  // of a plain SET (second_attempt.h)
+  // These three are as in cluster::Forward too.
+  bool is_exact = true;
+  bool is_alone_in_line = false;
+  uint8_t relays = 0;
+  // Whether the client is at this node. Only then may this node make the call sloppy.
+  bool is_at_gateway = true;
 
   // Drops the pointers into `gone`, the context of a connection that has closed. The call itself
   // goes on.

@@ -17,15 +17,16 @@ bool MayUseSeveralTeams(const CallShape& shape, const KeyPlaces& places) {
          (places.has_several_teams || shape.finds_keys || shape.has_unnamed_keys);
 }
 
-// A plain write has to go on without a majority, and outside of the home it must not wait for
+// A write that merges has to go on without a majority, and outside of the home it must not wait for
 // another region. So it is a spanning block only while all is well.
 bool MustBeAtomic(const CallShape& shape, const KeyPlaces& places) {
   return shape.is_block || IsDecision(shape, places) ||
-         (shape.may_become_block && places.is_all_well);
+         (shape.may_become_block && (places.is_all_well || shape.ordering == Ordering::kInHome));
 }
 
 bool KeepsOrderAt(cluster::NodeId node, const CallShape& shape, const KeyPlaces& places) {
-  return !shape.only_reads && shape.stands_in_line && node != places.self;
+  return !shape.only_reads && shape.stands_in_line && node != places.self &&
+         !places.has_writes_back;
 }
 
 CallPlan PlanWithoutBlock(const CallShape& shape, const KeyPlaces& places) {
@@ -59,8 +60,6 @@ CallPlan FirstPlan(const CallShape& shape, const KeyPlaces& places) {
   if (plan.node != places.self) return plan;
   if (places.with_index != cluster::kNoNode)
     return {.way = CallWay::kAtNode, .node = places.with_index, .is_detour = true};
-  if (shape.history.follows_decision && !places.has_several_teams)
-    return {CallWay::kDecision, places.decider};
   return plan;
 }
 

@@ -27,8 +27,6 @@ enum class CallAttempt : uint8_t {
 // What the gateway knows of a call besides its command.
 struct CallHistory {
   CallAttempt attempt = CallAttempt::kFirst;
-  // It reads an open key behind a decision of its own pipeline, whose fate it may share.
-  bool follows_decision = false;
   bool is_only_call = false;  // of its client, so another owner may serve it
 };
 
@@ -53,8 +51,7 @@ struct KeyPlaces {
   // The node for the first key: its nearest owner for a read, and its coordinator for a write.
   // Not for a decision.
   cluster::NodeId of_first_key = cluster::kNoNode;
-  // The node that decides on the first key. For a decision, for a call that follows one, and for a
-  // later attempt.
+  // The node that decides on the first key. For a decision, and for a later attempt.
   cluster::NodeId decider = cluster::kNoNode;
   // The coordinator of the first key in this region. For a read of one team at several nodes.
   cluster::NodeId coordinator = cluster::kNoNode;
@@ -65,7 +62,9 @@ struct KeyPlaces {
   bool has_several_teams = false;  // the named keys
   bool has_several_nodes = false;  // the same. Not for a decision.
   bool is_all_well = false;        // in the home, where this node is. For several keys.
-  bool is_moving = false;          // one of the keys. For a decision at another node.
+  // Writes of the gateway's clients wait there, which were sent to another node before.
+  bool has_writes_back = false;
+  bool is_moving = false;  // one of the keys. For a decision at another node.
 };
 
 struct CallPlan {

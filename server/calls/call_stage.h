@@ -16,8 +16,10 @@ enum class CallStage : uint8_t {
   kStart,        // chooses whether to ask for a term, to read first, or to run at once
   kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
   kAwaitsBlock,  // waits for a spanning block that has one of its keys (holds.h)
+  kAwaitsLease,  // a read waits one round trip for this owner's lease
   kAskForTerm,
-  kAwaitsTerm,
+  kAwaitsTerm,  // waits for the term, or for a way to its holder
+  kIsRelayed,   // another node runs it
   kHasTerm,
   kRead,
   kAwaitsReads,
@@ -35,20 +37,24 @@ enum class CallStage : uint8_t {
 constexpr bool MayFollow(CallStage stage, CallStage next) {
   using enum CallStage;
   const auto is = [next](auto... stages) { return ((next == stages) || ...); };
-  // A decision that has lost its term either asks for a term again (kAskForTerm), or starts again
-  // as a plain write (kStart).
-  const bool has_lost_term = is(kAskForTerm, kStart);
+  // A call that has lost its term asks for it again, at once or later, or starts again.
+  const bool has_lost_term = is(kAskForTerm, kAwaitsTerm, kStart);
   switch (stage) {
     case kNew: return is(kFollows, kStart, kBlockIsReady, kHasReply);
     case kFollows: return is(kParked);
     case kParked: return is(kStart, kWriteSlice);
-    case kStart: return is(kParked, kAskForTerm, kRead, kRun, kBlockIsReady);
+    case kStart:
+      return is(kParked, kAwaitsBlock, kAwaitsLease, kAskForTerm, kIsRelayed, kRead, kRun,
+                kBlockIsReady, kHasReply);
     case kAwaitsQuiet: return is(kStart, kHasRead);
-    case kAwaitsBlock: return is(kStart);
-    case kAskForTerm: return is(kAwaitsTerm, kHasTerm, kStart, kHasReply);
-    case kAwaitsTerm: return is(kHasTerm, kStart, kHasReply);
+    case kAwaitsBlock:
+    case kAwaitsLease: return is(kStart);
+    case kAskForTerm: return is(kAwaitsTerm, kHasTerm, kIsRelayed, kStart, kHasReply);
+    case kAwaitsTerm: return is(kAskForTerm);
+    case kIsRelayed: return is(kStart, kHasReply);
     case kHasTerm:
-      return has_lost_term || is(kParked, kAwaitsQuiet, kRead, kRun, kBlockIsReady, kHasReply);
+      return has_lost_term ||
+             is(kParked, kAwaitsQuiet, kRead, kRun, kBlockIsReady, kWriteSlice, kHasReply);
     case kRead: return is(kAwaitsQuiet, kAwaitsBlock, kAwaitsReads, kHasReply);
     case kAwaitsReads: return is(kHasRead);
     case kHasRead:
@@ -61,7 +67,7 @@ constexpr bool MayFollow(CallStage stage, CallStage next) {
     case kBlockIsReady:
       return has_lost_term || is(kAwaitsQuiet, kAwaitsBlock, kBlockRuns, kHasReply);
     case kBlockRuns: return is(kAskForTerm, kRead, kHasWritten, kHasReply);
-    case kWriteSlice: return is(kParked, kWriteSlice, kAwaitsSlice, kHasReply);
+    case kWriteSlice: return is(kParked, kAskForTerm, kWriteSlice, kAwaitsSlice, kHasReply);
     case kAwaitsSlice: return is(kWriteSlice, kHasReply);
     case kHasWritten:
     case kHasReply: return false;

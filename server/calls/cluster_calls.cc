@@ -272,19 +272,6 @@ bool ClusterCalls::PassesProbes(Session& session, const Command& command, Args a
   return true;
 }
 
-// Whether a read may run as a decision that changes nothing. A read of an open key otherwise waits
-// for a round trip, and its client's later writes wait with it. Reads have to go on when decisions
-// fail, so this is only for a read behind a decision of its own pipeline, whose fate it then
-// shares. The indexes of its keys are in key_indexes_.
-bool ClusterCalls::FollowsDecision(Session& session, const Command& command, Args args) {
-  const auto is_open = [&](size_t index) {
-    return replica_.open_keys().Has({session.database, args[index]});
-  };
-  return session.replies.CallOf(session.last_decision) != nullptr &&
-         CanOverlap(session, command, args) && router_.attempts().are_calm() &&
-         !session.seen.is_asking() && std::ranges::any_of(key_indexes_, is_open);
-}
-
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
   clients_.Hold(session, AwaitsCalls{blocking});
 }
@@ -322,7 +309,7 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   const size_t begin = session.replies.Begin();
   if (only_reads &&
       router_.ReadLocally(command, args, options, time, session.writer(), local_read_)) {
-    if (!local_read_.writers.empty()) DelayReply(session, begin, counted_as, time);
+    if (!local_read_.shown.empty()) DelayReply(session, begin, counted_as, time);
     return;
   }
   const ReplyPlace place = Reserve(session, counted_as);
@@ -337,12 +324,8 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     if (!each_key_once.empty()) args = each_key_once;
   }
   KeyIndexesOf(command, args, key_indexes_);
-  CallPlan plan =
-      router_.PlanFor(command, args, key_indexes_, options,
-                      {.follows_decision = only_reads && FollowsDecision(session, command, args),
-                       .is_only_call = session.replies.awaited() == 1});
-  options.joins_log = only_reads && plan.way == CallWay::kDecision &&
-                      OrderingOf(command, args) != Ordering::kLinearizable;
+  CallPlan plan = router_.PlanFor(command, args, key_indexes_, options,
+                                  {.is_only_call = session.replies.awaited() == 1});
   const bool can_join_chain = CanJoinChain(session, command) && !key_indexes_.empty();
   if (can_join_chain && session.replies.awaited() == 1) router_.BeginChain(place, plan);
   options.follows = !session.updating.empty() &&
@@ -361,7 +344,6 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
       const auto begun = router_.BeginKept(plan, place, command, args, options, time);
       is_update = begun != Coordinator::Begun::kHasWritten;
       plan.keeps_order |= begun == Coordinator::Begun::kHasProbed;
-      if (!options.joins_log) session.last_decision = place.reply;
       break;
     }
     case kSpanning:
@@ -384,14 +366,14 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   if (is_ordered || drains || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
 }
 
-// Takes the reply of a dirty local read back out of the client's output.
+// Takes the reply of a local read that waits for an entry back out of the client's output.
 void ClusterCalls::DelayReply(Session& session, size_t begin, const Command* counted_as,
                               cluster::Time now) {
   Reply reply{session.replies.Take(begin), local_read_.summary};
   reply.uncommitted = member_.HasUncommitted();
   const bool is_large = reply.bytes.size() >= kLargeDelayedReply;
-  coordinator_.dirty_reads().Delay({Reserve(session, counted_as), std::move(reply)},
-                                   local_read_.writers, now);
+  coordinator_.unreleased_reads().Delay({Reserve(session, counted_as), std::move(reply)},
+                                        local_read_.shown, now);
   if (is_large || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
 }
 
@@ -528,18 +510,25 @@ void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
   AwaitAll(session);
 }
 
+// An expiry is an entry, and never sloppy: a majority may have renewed the key.
+cluster::Levels ClusterCalls::LevelsOfExpiry(cluster::Partition partition) const {
+  return driver_.options().levels.OverMajority(driver_.node().ring().OwnersOf(partition).size());
+}
+
 // Reads all healthy owners first, since any owner may be the only one that knows of a later expiry.
 void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) {
   cluster::Node& node = driver_.node();
   const cluster::KeyRef ref{expired.database, expired.key};
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  CallOptions options{.database = ref.database, .levels = driver_.options().levels};
+  if (!node.regions().HearsAllWriters(partition, 1) ||
+      !node.ways().To(partition, now.monotonic_us).exists)
+    return replica_.reaper().Keep(expired);
+  if (!routing().SpeaksForAllOwners(ref)) return;
+  CallOptions options{.database = ref.database, .levels = LevelsOfExpiry(partition)};
   const auto healthy = static_cast<uint8_t>(
       std::ranges::count_if(node.ring().OwnersOf(partition),
                             [&](cluster::NodeId owner) { return routing().IsHealthy(owner); }));
-  if (!node.regions().HearsAllWriters(partition, 1)) return replica_.reaper().Keep(expired);
-  if (!routing().SpeaksForAllOwners(ref)) return;
-  options.levels.r = options.levels.pr = std::clamp<uint8_t>(healthy, 1, options.levels.n);
+  options.levels.r = options.levels.pr = std::clamp(healthy, options.levels.pr, options.levels.n);
   const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, driver_.TimeOf(now));
 }
@@ -550,14 +539,15 @@ void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expir
 void ClusterCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) {
   cluster::Node& node = driver_.node();
   const cluster::KeyRef ref{expired.database, expired.key};
-  if (!routing().SpeaksForAllOwners(ref)) return;
-  if (expired.has_counts &&
-      !node.regions().HearsAllWriters(cluster::PartitionOfKey(ref.key), member_.default_levels().w))
+  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  if (!routing().SpeaksForAllOwners(ref) || !node.ways().To(partition, now.monotonic_us).exists)
+    return;
+  if (expired.has_counts && !node.regions().HearsAllWriters(partition, member_.default_levels().w))
     return;
   std::vector<std::string_view> args = {kDeleteExpiredFields.name, ref.key};
   args.insert(args.end(), expired.fields.begin(), expired.fields.end());
   router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpiredFields, args,
-                  {.database = ref.database, .levels = driver_.options().levels},
+                  {.database = ref.database, .levels = LevelsOfExpiry(partition)},
                   driver_.TimeOf(now));
 }
 
@@ -666,8 +656,10 @@ bool ClusterCalls::HasDrained() const {
 void ClusterCalls::TakeReplies(Now now) {
   // End the blocking commands of closed clients, or they would pop items that no client gets.
   for (const SessionId abandoned : clients_.TakeAbandoned()) EndWait(abandoned, "");
-  if (const int64_t by_us = driver_.TakeWorkNotices(now); by_us > 0)
+  if (const int64_t by_us = driver_.TakeWorkNotices(now); by_us > 0) {
     router_.attempts().Postpone(by_us);
+    coordinator_.Postpone(by_us);
+  }
   const cluster::Time time = driver_.TimeOf(now);
   // Handling an event or a result may begin another call, which may end at once. So the loop
   // repeats until there is nothing left to handle.
@@ -680,7 +672,7 @@ void ClusterCalls::TakeReplies(Now now) {
 // TakeEvents and TakeResults return false if they had nothing to handle.
 bool ClusterCalls::TakeEvents(cluster::Time now) {
   bool any = coordinator_.Resume(now);
-  any |= coordinator_.TakeAdmitted(now);
+  any |= TakeRelays(now);
   while (const auto event = driver_.node().NextEvent()) {
     any = true;
     std::visit(
@@ -694,6 +686,18 @@ bool ClusterCalls::TakeEvents(cluster::Time now) {
           }
         },
         *event);
+  }
+  return any;
+}
+
+bool ClusterCalls::TakeRelays(cluster::Time now) {
+  bool any = false;
+  for (; const CoordinatedCall* const call = coordinator_.NextRelay(); any = true) {
+    if (call->relay_to == cluster::kNoNode && call->only_reads()) {
+      fan_out_.Scatter(ForRelay{call->id}, *call->command, call->args, call->options, now);
+    } else {
+      router_.Relay(*call, now);
+    }
   }
   return any;
 }
@@ -727,6 +731,8 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
     fan_out_.On(*key, std::move(result.reply), time);
   } else if (const auto* const wait = std::get_if<ForWait>(&result.origin)) {
     blocking_.waits().Tried(wait->wait, std::move(result.reply));
+  } else if (const auto* const relay = std::get_if<ForRelay>(&result.origin)) {
+    coordinator_.On(ForRelay(*relay), std::move(result), time);
   } else if (std::holds_alternative<ForStep>(result.origin)) {
     step_results_.push_back(std::move(result));
   } else {

@@ -99,7 +99,6 @@ class ClusterCalls final : public Calls {
   void OnMessage(cluster::NodeId from, const cluster::Message& message, Now now);
   void PeerUp(Now now);
   void PeerDown(cluster::NodeId peer, Now now);
-  void PeerGone(cluster::NodeId peer, Now now) { router_.PeerGone(peer, driver_.TimeOf(now)); }
   // Call these when a long turn of this node, or a large frame from `peer`, has delayed other
   // messages. They inform the NodeDriver, and postpone the timeouts of calls.
   void OnLongTurn(int64_t length_us, int64_t now_us);
@@ -126,11 +125,12 @@ class ClusterCalls final : public Calls {
   bool MustFollowEarlier(const Session& session, const Command& command, Args args);
   bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
   bool PassesProbes(Session& session, const Command& command, Args args);
-  bool FollowsDecision(Session& session, const Command& command, Args args);
   void NoteUpdate(Session& session, PendingCall& call, Args args, const CallPlan& plan,
                   bool follows);
   void VoidCaches();
   bool EndWait(SessionId session, std::string_view error);
+  bool TakeRelays(cluster::Time now);
+  cluster::Levels LevelsOfExpiry(cluster::Partition partition) const;
   bool TakeEvents(cluster::Time now);
   bool TakeResults(Now now, cluster::Time time);
   void Deliver(CallResult& result, Now now, cluster::Time time);

@@ -21,6 +21,7 @@
 #include "server/calls/kept_command.h"
 #include "server/calls/origin.h"
 #include "server/calls/pending_writes.h"
+#include "server/calls/unreleased_reads.h"
 #include "server/execute/block_step.h"
 #include "server/execute/executor.h"
 #include "server/table/command.h"
@@ -28,12 +29,13 @@
 
 namespace cartwheel::server {
 
-// Whether a write with this ordering goes to its key's coordinator, but needs no majority.
+// Whether a write with this ordering goes to its key's coordinator, and is no decision: its gateway
+// does not keep it for another attempt.
 constexpr bool IsPlainWrite(Ordering ordering) {
-  return ordering == Ordering::kAtCoordinator || ordering == Ordering::kLikeKey;
+  return ordering > Ordering::kMerges && ordering < Ordering::kLinearizable;
 }
 
-// The state that a call has only while it is a decision.
+// The state that a call has only while it needs the term of its team.
 struct CallTerm {
   int64_t until_us = 0;                   // the time at which the wait for a term ends
   cluster::Term term = cluster::kNoTerm;  // the term of the team of the call's first key
@@ -59,6 +61,7 @@ struct CallReads {
   const cluster::Container* only = nullptr;
   std::optional<cluster::ReadOutcome> failure;
   Writers writers;
+  ShownEntries shown;
   cluster::IntentState intent = cluster::IntentState::kNone;  // on any of the keys
   Missed missed = Missed::kNothing;
   int64_t awaits_copy_until_us = 0;  // when the wait for another region's copy ends
@@ -84,16 +87,17 @@ struct CallProgress {
   Ordering ordering = Ordering::kMerges;
   std::unique_ptr<cluster::SeenOfKeys>
       seen;  // what a client of another node has seen of the keys, or nullptr
-  std::optional<CallTerm> decision;
-  std::unique_ptr<StepHead> step;  // if the call is a step of a spanning block
-  int64_t met_block_ms = 0;        // when the call first found a hold or an intent in its way
+  std::optional<CallTerm> under_term;
+  cluster::NodeId relay_to = cluster::kNoNode;  // in the stage kIsRelayed
+  int64_t refused_us = 0;                       // when the node of its last relay has refused it
+  std::unique_ptr<StepHead> step;               // if the call is a step of a spanning block
+  int64_t met_block_ms = 0;  // when the call first found a hold or an intent in its way
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
   CallResult result;
   bool has_run = false;  // the call's operation has run, or the call has failed
   bool has_changed_keys = false;
-  // Whether the call is a plain update that runs without a read, as this coordinator is current.
-  bool skips_read = false;
+  bool has_fenced_first_attempt = false;  // see second_attempt.h
   // Whether the call has already waited once for another read of its key
   // (KeyQueue::IsBehindCatchUp).
   bool has_followed_read = false;
@@ -125,6 +129,8 @@ struct CoordinatedCall : CallProgress {
     return partitions[key];
   }
 
+  // Whether the call is a read, and no script.
+  bool only_reads() const { return access == Access::kRead && ordering == Ordering::kNone; }
   // Whether the command names one key, and has used no other.
   bool has_one_key() const { return request.keys.size() == 1 && request.more_keys.empty(); }
   // Returns what the client has seen of the key, or nullptr if it has seen nothing.
@@ -139,12 +145,12 @@ struct CoordinatedCall : CallProgress {
 
 // See second_attempt.h.
 inline bool IsSecondAttempt(const CoordinatedCall& call) {
-  return call.options.lost_at != cluster::kNoNode;
+  return call.options.is_second_attempt;
 }
 
-// Whether the call is a blind write, and neither a decision nor a second attempt.
-inline bool IsPlainBlindWrite(const CoordinatedCall& call) {
-  return call.access == Access::kBlindWrite && !call.decision && !IsSecondAttempt(call);
+// Whether the call is a blind write, and neither under a term nor a second attempt.
+inline bool IsSloppyBlindWrite(const CoordinatedCall& call) {
+  return call.access == Access::kBlindWrite && !call.under_term && !IsSecondAttempt(call);
 }
 
 // A call leaves this table once it has run, and its object is reused. So while no call has to wait,
@@ -182,7 +188,12 @@ struct CallCounts {
   uint64_t asked_reads = 0;
   uint64_t updates_without_read = 0;
   uint64_t decisions = 0;
-  uint64_t undecided_writes = 0;  // writes that wanted a term, and went on without one
+  // The sloppy commands of this node's clients, by cause.
+  uint64_t sloppy_without_majority = 0;
+  uint64_t sloppy_by_wish = 0;  // DYN.SET, R 1, and W 1 or `dyn-undecided` before a cut is certain
+  uint64_t sloppy_in_upgrade = 0;
+  uint64_t undecided_writes = 0;  // the decisions that have run here without a majority
+  uint64_t relayed = 0;           // the calls that this node has passed on for another gateway
   uint64_t late_commands = 0;     // commands refused because CallOptions::until_us had passed
 };
 

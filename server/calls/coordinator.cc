@@ -30,9 +30,9 @@ constexpr std::string_view kAsksForEver =
 constexpr Failure kOvertakes = {
     "TRYAGAIN the script before this one has not run yet; nothing was done", Status::kRetry};
 
-// A plain blind write must not fail with its read. It then replaces only what this replica has.
+// A sloppy blind write must not fail with its read. It then replaces only what this replica has.
 CallStage SpareBlindWrite(CoordinatedCall& call, CallStage after_read) {
-  if (after_read != CallStage::kHasReply || !IsPlainBlindWrite(call)) return after_read;
+  if (after_read != CallStage::kHasReply || !IsSloppyBlindWrite(call)) return after_read;
   call.result.reply = {};
   return CallStage::kRun;
 }
@@ -63,18 +63,22 @@ Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& comma
   call.ordering = OrderingOf(command, args);
   const CallStage first = Parse(call);
   const bool starts = first == CallStage::kStart;
-  if (options.joins_log) call.ordering = Ordering::kAtCoordinator;
 
   // A plain write counts as having one key here, as it did at its gateway, even if the parser has
   // added a second key. The parser of MOVE does that.
   const size_t keys = IsPlainWrite(call.ordering) ? 1 : call.request.keys.size();
   const bool stands_in_line =
       starts && seen != nullptr && StandsInLine(command, call.ordering, keys);
+  const bool was_asking = options.session == nullptr || options.session->is_asking();
   Advance(call, stands_in_line && queue_.MustFollow(call) ? CallStage::kFollows : first, now);
-  if (last_run_.first == id) return last_run_.second;
+  if (last_run_.first == id) {
+    // A read that has run asks nobody any more, though its reply waits for a probe.
+    if (!was_asking) options.session->asking().reset();
+    return last_run_.second;
+  }
   if (calls_.Find(id) == nullptr || call.has_run) return Begun::kOther;
   if (stands_in_line) queue_.JoinLines(call);
-  return call.decision || call.access != Access::kRead ? Begun::kUpdatesLater : Begun::kOther;
+  return call.only_reads() ? Begun::kOther : Begun::kUpdatesLater;
 }
 
 // Finds the keys and the operation of a call. Returns its first stage.
@@ -129,8 +133,10 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
 
       case kParked: return queue_.Park(call);
       case kAwaitsBlock: return AwaitBlock(call);
+      case kAwaitsLease: return reads_.AwaitLease(call, now);
       case kAwaitsCopy: return reads_.AwaitCopy(call);
       case kBlockIsReady: return ready_.push_back(call.id);
+      case kIsRelayed: return relays_.push_back(call.id);
       case kNew:
       case kFollows:
       case kAwaitsQuiet:
@@ -154,24 +160,29 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
     if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
     return CallStage::kParked;
   }
-  if (IsSecondAttempt(call)) return CallStage::kRead;
-  if (call.decision || terms_.BeginDecision(call, now)) return CallStage::kAskForTerm;
-  if (freshness_.MayWriteBlindly(call) || freshness_.CountsLocally(call)) return CallStage::kRun;
-  if (reads_.ReadsBlockLocally(call, now)) return CallStage::kBlockIsReady;
-  call.skips_read = freshness_.MaySkipRead(call);
-  return call.skips_read ? CallStage::kRun : CallStage::kRead;
+  if (IsSecondAttempt(call))
+    return call.has_fenced_first_attempt ? CallStage::kRead : CallStage::kIsRelayed;
+  if (call.only_reads()) {
+    if (const auto next = reads_.ReadCallLocally(call, now)) return *next;
+    call.relay_to = cluster::kNoNode;
+    if (terms_.IsSplitByTeam(call)) return CallStage::kIsRelayed;
+  }
+  if (!call.under_term && reads_.ReadsBlockLocally(call, now)) return CallStage::kBlockIsReady;
+  if (call.under_term || terms_.BeginWait(call, now)) return CallStage::kAskForTerm;
+  return freshness_.MayWriteBlindly(call) || freshness_.CountsLocally(call) ? CallStage::kRun
+                                                                            : CallStage::kRead;
 }
 
 // The call gives its term up while it waits, so that it delays no take-over.
 void Coordinator::AwaitBlock(CoordinatedCall& call) {
   terms_.LeaveTerm(call);
-  call.skips_read = false;
   if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
 }
 
 void Coordinator::Answer(CoordinatedCall& call, cluster::Time now) {
-  if (call.reads.writers.empty()) return End(call);
-  dirty_.Delay(std::move(call.result), call.reads.writers, now);
+  if (call.reads.writers.empty() && call.reads.shown.empty()) return End(call);
+  call.reads.shown.empty() ? dirty_.Delay(std::move(call.result), call.reads.writers, now)
+                           : unreleased_.Delay(std::move(call.result), call.reads.shown, now);
   Remove(call);
 }
 
@@ -204,10 +215,10 @@ void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
   if (pending == nullptr) return;
 
   Reply& reply = pending->result.reply;
-  if (pending->failure && (pending->changes || !pending->is_decision)) {
+  if (pending->failure && (pending->changes || !pending->has_term)) {
     reply = FailedWriteReply(*pending->failure);
   } else if (pending->failure) {
-    // The decision has changed nothing, so kNoDecider lets its gateway try again. A block gets a
+    // The call has changed nothing, so kNoDecider lets its gateway try again. A block gets a
     // final error instead: its script may have published messages, and must not run twice.
     reply = pending->is_block ? ErrorReply(kDeposed) : ErrorReply(kNoDecider);
   }
@@ -217,32 +228,62 @@ void Coordinator::On(const cluster::WriteDone& done, cluster::Time now) {
   Advance(call, pending->failure ? call.Finish(false) : WritePhase::OnWritesDone(call, false), now);
 }
 
-bool Coordinator::TakeAdmitted(cluster::Time now) {
-  const auto admitted = node_.teams().TakeAdmitted();
-  for (const auto& [id, term] : admitted) {
-    CoordinatedCall& call = calls_.at(id);
-    Advance(call, terms_.OnAdmitted(call, term), now);
+const CoordinatedCall* Coordinator::NextRelay() {
+  if (relays_.empty()) return nullptr;
+  const CoordinatedCall& call = calls_.at(relays_.front());
+  relays_.pop_front();
+  counts_.relayed += call.options.is_at_gateway ? 0 : 1;
+  return &call;
+}
+
+// A refused call has done nothing, and looks for its way again. The gateway does that for a
+// decision.
+void Coordinator::On(const ForRelay& relay, CallResult result, cluster::Time now) {
+  CoordinatedCall& call = calls_.at(relay.call);
+  storage::Check(call.stage == CallStage::kIsRelayed, "a relayed call waits for its result");
+  if (IsSecondAttempt(call) && !result.reply.summary.is_error()) {
+    call.has_fenced_first_attempt = true;
+    return Advance(call, CallStage::kStart, now);
   }
-  return !admitted.empty();
+  const bool is_refused = result.reply.summary.status == Status::kRetry && !IsSecondAttempt(call);
+  if (is_refused && call.under_term && call.ordering != Ordering::kLinearizable &&
+      now.monotonic_us < call.under_term->until_us) {
+    call.refused_us = now.monotonic_us;
+    return Advance(call, CallStage::kStart, now);
+  }
+  result.origin = call.result.origin;
+  call.result = std::move(result);
+  Advance(call, CallStage::kHasReply, now);
+}
+
+int64_t Coordinator::NextDeadline() const {
+  return std::min({reads_.NextDeadline(), holds_.NextDeadline(), terms_.NextDeadline(),
+                   unreleased_.NextDeadline(), relays_.empty() ? INT64_MAX : 0});
 }
 
 bool Coordinator::Resume(cluster::Time now) {
+  if (unreleased_.Work(now)) return true;
   if (calls_.all().empty()) return false;
+  const std::vector<CallId> after_leases = reads_.TakeAfterLeases(now);
+  for (const CallId id : after_leases) Advance(calls_.at(id), CallStage::kStart, now);
+  if (!after_leases.empty()) return true;
   const std::vector<CallId> after_copies = reads_.TakeAfterCopies(now);
   for (const CallId id : after_copies) Advance(calls_.at(id), CallStage::kRead, now);
   const std::vector<QuietQueue::Waiting> after_quiet = quiet_.TakeDue(now);
   for (const auto& [id, next] : after_quiet) {
     CoordinatedCall& call = calls_.at(id);
-    if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
+    if (call.under_term) call.under_term->until_us = terms_.EndOfWait(call, now);
     Advance(call, next, now);
   }
   const std::vector<CallId> after_blocks = holds_.TakeDue(now);
   for (const CallId id : after_blocks) {
     CoordinatedCall& call = calls_.at(id);
-    if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
+    if (call.under_term) call.under_term->until_us = terms_.EndOfWait(call, now);
     Advance(call, CallStage::kStart, now);
   }
   if (!after_copies.empty() || !after_quiet.empty() || !after_blocks.empty()) return true;
+  const auto ask = [&](CallId id) { Advance(calls_.at(id), CallStage::kAskForTerm, now); };
+  if (terms_.AskAgain(ask, now)) return true;
   const std::set<CallId> resumed = queue_.TakeResumed();
   for (const CallId id : resumed) {
     CoordinatedCall& call = calls_.at(id);
@@ -257,6 +298,7 @@ void Coordinator::OnCommit(bool committed) {
   writes_.Trim();
   pending_.Trim();
   reads_.OnCommit(committed);
+  unreleased_.Committed(committed);
 }
 
 void Coordinator::Forget(const cluster::SessionContext& session) {
@@ -302,7 +344,7 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
                  .gateway = peer == nullptr ? node_.self() : peer->gateway,
                  .lane = terms_.LaneOf(call),
                  .step = call.step.get(),
-                 .term = call.decision ? call.decision->term : cluster::kNoTerm};
+                 .term = call.under_term ? call.under_term->term : cluster::kNoTerm};
   }
   return std::nullopt;
 }
@@ -342,9 +384,10 @@ void Coordinator::AddKeys(CallId id, std::span<const StoredKey> keys, cluster::T
   calls_.SetRunningBlock(nullptr);
   if (++call.rounds > kMostRounds) return AnswerBlock(id, ErrorReply(kAsksForEver));
   AddTo(call.request, keys);
-  if (call.decision) call.decision->until_us = terms_.EndOfWait(now);
-  const bool decides = call.decision || terms_.BeginDecision(call, now);
-  Advance(call, decides ? CallStage::kAskForTerm : CallStage::kRead, now);
+  if (call.under_term) call.under_term->until_us = terms_.EndOfWait(call, now);
+  call.reads.shown.clear();
+  const bool has_term = call.under_term || terms_.BeginWait(call, now);
+  Advance(call, has_term ? CallStage::kAskForTerm : CallStage::kRead, now);
 }
 
 }  // namespace cartwheel::server

@@ -1,10 +1,13 @@
 // Runs the calls whose keys this node coordinates, and moves each call from stage to stage
 // (call_stage.h).
 //
-// A read asks R replicas of each key (ReadPhase). A blind write, which needs no old value, changes
-// this node's replica at once and waits for W copies (WritePhase). An update reads first, unless
-// this replica is known to be current (Freshness). A decision is an update under a term
-// (TermPhase): its writes go into the log of its team, and its reply waits until they are chosen.
+// An exact call runs under the term of its team (TermPhase), unless it is a read under a lease. If
+// another node holds the term, the call is *relayed*. The holder reads a majority first
+// (ReadPhase), unless it is current (Freshness). The call's writes go into the team's log
+// (WritePhase), and its reply waits until their entry is released.
+//
+// A sloppy call reads R replicas, unless it is a blind write or an increment, and waits for W
+// copies.
 //
 // An atomic block (block.h) is an update of all its keys at once. When this replica is up to date
 // for these keys, NextBlock hands the block to Scripts::RunCoordinated, which runs it. All its
@@ -65,16 +68,16 @@ class Coordinator {
               const cluster::SeenOfKeys* seen, cluster::Time now);
   // Answers a read from this replica alone, if leases cover all of its keys.
   // Returns false if the caller has to use Begin instead. `options.session` must be set.
-  // The reply of a dirty read has to go through dirty_reads().
+  // If `read.shown` is not empty, the reply has to go through unreleased_reads().
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply, LocalRead& read) {
     return reads_.ReadLocally(command, args, options, now, reply, read);
   }
-  // The same for a client of another node. It adds to `result` and `writers`.
+  // The same for a client of another node. It adds to `result` and `shown`.
   bool ReadForPeer(const Command& command, Args args, const CallOptions& options,
                    const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
-                   Writers& writers) {
-    return reads_.ReadForPeer(command, args, options, seen, now, result, writers);
+                   ShownEntries& shown) {
+    return reads_.ReadForPeer(command, args, options, seen, now, result, shown);
   }
   // Call before the session is destroyed. Its calls go on, but no longer refer to the session.
   void Forget(const cluster::SessionContext& session);
@@ -122,24 +125,38 @@ class Coordinator {
   void AddKeys(CallId id, std::span<const StoredKey> keys, cluster::Time now);
 
   // Call OnPagesReady when work on the pages of a large collection has ended. The next Resume then
-  // starts the parked calls again. Resume also continues the calls that wait for open keys, for
-  // spanning blocks or for another region's copy, and returns whether it has continued any call.
+  // starts the parked calls again. Resume also continues the calls that wait for a term, for open
+  // keys, for spanning blocks or for another region's copy, and returns whether it has continued
+  // any call.
   void OnPagesReady() { queue_.OnPagesReady(); }
   bool Resume(cluster::Time now);
   // Returns the next time at which Resume has to be called.
-  int64_t NextDeadline() const { return std::min(reads_.NextDeadline(), holds_.NextDeadline()); }
+  int64_t NextDeadline() const;
 
   void OnCommit(bool committed);
-  // Continues the decisions whose wait for a term has ended, with or without a term. Returns
-  // whether there were any.
-  bool TakeAdmitted(cluster::Time now);
+  void Postpone(int64_t by_us) {
+    terms_.Postpone(by_us);
+    unreleased_.Postpone(by_us);
+  }
 
+  // Returns the next call that has to be sent to its `relay_to` with the origin ForRelay, or
+  // nullptr. With kNoNode it has to be split by team, and a second attempt has to fence the first
+  // one.
+  const CoordinatedCall* NextRelay();
+  void On(const ForRelay& relay, CallResult result, cluster::Time now);
+  bool has_own_in_line() const { return queue_.has_own_in_line(); }
+  void CountSloppyInUpgrade() { ++counts_.sloppy_in_upgrade; }
+  void CountSloppyByWish() { ++counts_.sloppy_by_wish; }
+
+  UnreleasedReads& unreleased_reads() { return unreleased_; }
   Holds& holds() { return holds_; }
   DirtyReads& dirty_reads() { return dirty_; }
   const DirtyReads& dirty_reads() const { return dirty_; }
   const CallCounts& counts() const { return counts_; }
   const CallTable& calls() const { return calls_; }
-  size_t calls_under_way() const { return calls_.all().size() + pending_.size() + dirty_.size(); }
+  size_t calls_under_way() const {
+    return calls_.all().size() + pending_.size() + dirty_.size() + unreleased_.size();
+  }
   // Whether a call is under way that `gateway` has forwarded, and that arrived by `arrived_by_us`.
   bool HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) const;
 
@@ -163,13 +180,15 @@ class Coordinator {
   CallTable calls_;
   PendingWrites pending_{node_.ring()};
   std::deque<CallId> ready_;             // the atomic blocks that are in the stage kBlockIsReady
+  std::deque<CallId> relays_;            // the calls in the stage kIsRelayed that are not sent yet
   std::pair<CallId, Begun> last_run_{};  // the last call that has run and waits for its writes
   // For each gateway, the sequence number of its latest block that has run (script_chain.h).
   boost::container::flat_map<cluster::NodeId, uint64_t> last_blocks_;
 
   // Each of the following members refers only to members that are declared before it.
   DirtyReads dirty_{node_, store_.vnodes(), results_};
-  Freshness freshness_{node_, store_, dirty_};
+  UnreleasedReads unreleased_{node_, config_, results_};
+  Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};
   Holds holds_{store_.block_records(), config_};

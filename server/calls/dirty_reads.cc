@@ -11,8 +11,8 @@ namespace cartwheel::server {
 // ---- at the node that has read
 
 // A client that asks for R=1 wants no other node to be waited for.
-void DirtyReads::NoteLocal(const cluster::KeyRef& ref, cluster::Partition partition,
-                           const cluster::Levels& levels, Writers& writers) {
+void DirtyReads::NoteWriter(const cluster::KeyRef& ref, cluster::Partition partition,
+                            const cluster::Levels& levels, Writers& writers) {
   if (levels.r == 1 || IsPlanted(Mutation::kAnswersDirtyReads)) return;
   const bool may_be_writing = node_.writes().MayHaveAnyOf(partition);
   if (!may_be_writing && vnodes_.LastReceiptOf(partition) == found_clean_[partition]) return;
@@ -30,12 +30,12 @@ void DirtyReads::NoteLocal(const cluster::KeyRef& ref, cluster::Partition partit
 void DirtyReads::NoteMerged(const cluster::KeyRef& ref, const cluster::Container& merged,
                             const cluster::Levels& levels, Writers& writers) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!merged.paging && node_.leases().IsEverywhere(partition, merged.context)) return;
+  if (!merged.paging && merged.context.empty()) return;
   const auto received = [&](cluster::ActorId actor) {
     return vnodes_.Of(partition).received.BaseOf(actor);
   };
   if (merged.paging || !merged.context.IsWithin(received)) vnodes_.CountReceipt(partition);
-  NoteLocal(ref, partition, levels, writers);
+  NoteWriter(ref, partition, levels, writers);
 }
 
 void DirtyReads::Delay(CallResult result, const Writers& writers, cluster::Time now) {

@@ -1,10 +1,11 @@
-// Delays the reply of a *dirty* read: one that may show a write which is still under way. Another
-// owner may lack that write, so a later read there could show the older value.
+// Delays the reply of a *dirty* read: one that has asked a quorum without a term, and may show a
+// write which is still under way. Another owner may lack that write, so a later read there could
+// show the older value. Such reads are sloppy, or have keys of several teams; unreleased_reads.h
+// has the others.
 //
 // The read has run, and only its reply waits: until the key's coordinator, its *writer*, says that
 // all writes which it had begun have ended. One question a turn serves all reads, and the answer
-// makes all that this node had received from the writer clean. A write costs nothing for this.
-// CRAQ is the model (Terrace and Freedman, "Object Storage on CRAQ", 2009).
+// makes all that this node had received from the writer clean.
 #pragma once
 
 #include <array>
@@ -29,10 +30,7 @@ class DirtyReads {
   DirtyReads(cluster::Node& node, cluster::Vnodes& vnodes, CallResults& results)
       : node_(node), vnodes_(vnodes), results_(results) {}
 
-  // Both add the key's writer to `writers` if the read is dirty. NoteLocal is for a record of this
-  // replica that is not known to be at all owners. NoteMerged is for the answers of a quorum.
-  void NoteLocal(const cluster::KeyRef& ref, cluster::Partition partition,
-                 const cluster::Levels& levels, Writers& writers);
+  // Adds the key's writer to `writers` if the read that has found `merged` is dirty.
   void NoteMerged(const cluster::KeyRef& ref, const cluster::Container& merged,
                   const cluster::Levels& levels, Writers& writers);
   // Passes the result on when the writers have answered.
@@ -67,6 +65,8 @@ class DirtyReads {
     cluster::RequestId mark;
   };
 
+  void NoteWriter(const cluster::KeyRef& ref, cluster::Partition partition,
+                  const cluster::Levels& levels, Writers& writers);
   void Ask();
   void Answer();
 

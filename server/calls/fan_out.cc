@@ -23,13 +23,15 @@ void FanOut::Forget(const cluster::SessionContext& session) {
 
 // ---- a command on keys with several coordinators
 
-void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
+void FanOut::Scatter(const Origin& origin, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now) {
   struct Part {
     cluster::NodeId node;
+    size_t team;
     boost::container::small_vector<std::string_view, 8> args;
   };
   const bool joins_keys = command.HasFlag(kReadOnly) && command.gather != Gather::kReplies;
+  const bool by_team = std::holds_alternative<ForRelay>(origin);
   const Ordering ordering = OrderingOf(command, args);
   const auto step = static_cast<size_t>(command.keys.step);
   const uint64_t id = next_id_++;
@@ -40,9 +42,14 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
   for (Args rest = args.subspan(1); rest.size() >= step + behind.size();
        rest = rest.subspan(step)) {
     const cluster::NodeId node =
-        router_.CoordinatorOf(command, ordering, {options.database, rest[0]}, options.levels);
-    auto part = joins_keys ? std::ranges::find(parts, node, &Part::node) : parts.end();
-    if (part == parts.end()) part = parts.insert(part, {node, {args[0]}});
+        by_team
+            ? node_.self()
+            : router_.CoordinatorOf(command, ordering, {options.database, rest[0]}, options.levels);
+    const size_t team =
+        by_team ? node_.ring().teams().IndexOf(cluster::PartitionOfKey(rest[0])) : 0;
+    const auto is_its = [&](const Part& each) { return each.node == node && each.team == team; };
+    auto part = joins_keys ? std::ranges::find_if(parts, is_its) : parts.end();
+    if (part == parts.end()) part = parts.insert(part, {node, team, {args[0]}});
     for (const std::string_view word : rest.first(step)) part->args.push_back(word);
     part_of_key.push_back(static_cast<size_t>(part - parts.begin()));
   }
@@ -50,7 +57,7 @@ void FanOut::Scatter(ReplyPlace place, const Command& command, Args args,
                    part_of_key = std::move(part_of_key)](std::span<const Reply> replies) {
     return GatherReplies(command, replies, protocol, part_of_key);
   };
-  gatherers_[id] = {place, std::move(combiner), {std::vector<Reply>(parts.size()), parts.size()}};
+  gatherers_[id] = {origin, std::move(combiner), {std::vector<Reply>(parts.size()), parts.size()}};
   for (size_t i = 0; i < parts.size(); ++i) {
     for (const std::string_view word : behind) parts[i].args.push_back(word);
     router_.BeginAt(parts[i].node, ForGatherer{id, i}, command,
@@ -64,7 +71,7 @@ void FanOut::On(const ForGatherer& part, Reply reply) {
   const Gatherer& whole = found->second;
   Reply gathered = whole.combiner(whole.parts.replies);
   gathered.uncommitted = whole.parts.uncommitted;
-  results_.push_back({whole.place, std::move(gathered)});
+  results_.push_back({whole.origin, std::move(gathered)});
   gatherers_.erase(found);
 }
 
@@ -136,7 +143,7 @@ void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
   for (size_t i = 0; i < ask.keys.size(); ++i) {
     const auto& [key, agreed] = ask.keys[i];
     const std::array<std::string_view, 2> args = {command.name, key};
-    const Ordering ordering = command.HasFlag(kWrite) ? Ordering::kMerges : Ordering::kNone;
+    const Ordering ordering = OrderingOf(command, args);
     CallOptions options = walk.options;
     const cluster::NodeId node =
         router_.CoordinatorOf(command, ordering, {ask.database, key}, options.levels);

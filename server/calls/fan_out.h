@@ -32,8 +32,9 @@ class FanOut {
       : node_(node), executor_(executor), router_(router), results_(results) {}
 
   // Splits the command, and begins each part at the coordinator of its keys. A read has one part
-  // for each node, and a write one for each key. The combined reply goes to `place`.
-  void Scatter(ReplyPlace place, const Command& command, Args args, const CallOptions& options,
+  // for each node, and a write one for each key. The combined reply goes to `origin`. A
+  // read with the origin ForRelay has one part for each team instead, and all begin at this node.
+  void Scatter(const Origin& origin, const Command& command, Args args, const CallOptions& options,
                cluster::Time now);
   // Begins a command on the whole keyspace. `random` decides where RANDOMKEY looks for a key.
   void BeginWalk(const Origin& origin, const KeyspaceRequest& request, const CallOptions& options,
@@ -59,7 +60,7 @@ class FanOut {
     bool Take(size_t part, Reply reply);
   };
   struct Gatherer {
-    ReplyPlace place;
+    Origin origin;
     Combiner combiner;
     Parts parts;
   };

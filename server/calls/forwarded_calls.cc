@@ -33,6 +33,10 @@ void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, c
   options.user = message.user;
   options.follows = message.follows;
   options.stamp = message.stamp;
+  options.is_exact = message.is_exact;
+  options.is_alone_in_line = message.is_alone_in_line;
+  options.relays = message.relays;
+  options.is_at_gateway = false;
   if (message.within_us != 0) options.until_us = UntilOf(message, now);
   if (!AnswerAtOnce(origin, *command, message, options, now) && IsNew(from, message.sequence))
     router_.BeginAt(cluster_.self, origin, *command, args, options, now, &message.session);
@@ -50,12 +54,12 @@ bool ForwardedCalls::AnswerAtOnce(const Origin& origin, const Command& command,
     read_.seen->of_only_key = {};
     read_.seen->named.clear();
   }
-  Writers writers;
+  ShownEntries shown;
   if (!coordinator_.ReadForPeer(command, message.arguments, options, message.session, now, read_,
-                                writers))
+                                shown))
     return false;
-  writers.empty() ? Send(read_)
-                  : coordinator_.dirty_reads().Delay(std::exchange(read_, {}), writers, now);
+  shown.empty() ? Send(read_)
+                : coordinator_.unreleased_reads().Delay(std::exchange(read_, {}), shown, now);
   read_.reply.bytes.clear();
   if (read_.reply.bytes.capacity() > kMostKeptBytes) read_.reply.bytes.shrink_to_fit();
   return true;

@@ -38,10 +38,12 @@ Forwarder::Forwarder(cluster::Node& node, cluster::Replica& store,
 // ---- sending
 
 void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
-                        const CallOptions& options, int64_t now_us) {
+                        const CallOptions& options, int64_t now_us,
+                        const cluster::SeenOfKeys* seen) {
   Tracked tracked{.call = MakeCall(to, origin, command, args, options),
                   .number = next_number_++,
                   .began_us = now_us};
+  tracked.call.seen = seen;
   // The command gets extra time for its way. It needs half a round trip to arrive, and this node's
   // estimate of the coordinator's clock lags by another half. That time is counted twice, because a
   // write may be sent when only half of its window is left.
@@ -50,6 +52,11 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   tracked.patient_until_us = now_us + patience_us() + way_us;
   if (options.levels.regions > 1)
     tracked.patient_until_us += 2 * node_.peers().latency().LongestRoundTrip();
+  if (options.until_us != INT64_MAX) {
+    const Window window = WindowOfRelay(tracked.call, now_us);
+    if (window.length_us > 0) return Send(std::move(tracked), window, now_us);
+    return lost_.push_back({std::move(tracked.call), UnsentReply()});
+  }
   if (command.HasFlag(kReadOnly)) {
     tracked.needs_us = cluster_.deadline_us + way_us;
     const Window window = OpenWindow(to, tracked.needs_us, now_us);
@@ -58,7 +65,7 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   // The window follows `dyn-rpc-timeout` and `dyn-deadline`. So an operator who raises either
   // option can make the node wait longer for a silent coordinator.
   tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
-  if (options.stamp != cluster::Hlc{})
+  if (options.stamp != cluster::Hlc{} && options.is_at_gateway)
     store_.merger().awaited_versions().Await(tracked.call.ref(), options.stamp);
   JoinLine(std::move(tracked), now_us);
 }
@@ -95,6 +102,20 @@ Forwarder::Window Forwarder::OpenWindow(cluster::NodeId to, int64_t length_us,
   return {.their_start_us = std::max<int64_t>(*their_us, 0),
           .length_us = length_us,
           .safe_us = now_us + length_us + margin_us};
+}
+
+// A relayed command gets what is left of its gateway's window. The length is 0 if nothing is left,
+// or if the receiver cannot be told.
+Forwarder::Window Forwarder::WindowOfRelay(const Call& call, int64_t now_us) const {
+  return OpenWindow(call.to, std::max<int64_t>(call.options.until_us - now_us, 0), now_us);
+}
+
+// Whether an exact write that came too late should not go to the same node again.
+bool Forwarder::HasOtherWay(const Call& call) const {
+  const cluster::Routing& routing = node_.routing();
+  return call.options.is_exact && call.key_index != 0 &&
+         routing.TowardsHolderOf(call.ref()) != call.to &&
+         routing.TowardsHolderOf(call.ref(), call.options.levels) != call.to;
 }
 
 void Forwarder::JoinLine(Tracked&& write, int64_t now_us) {
@@ -141,6 +162,10 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.user = options.user;
   message_.follows = options.follows;
   message_.stamp = options.stamp;
+  const bool speaks_exact = node_.peers().version().AllSpeak(cluster::kExactProtocol);
+  message_.is_exact = speaks_exact && options.is_exact;
+  message_.is_alone_in_line = speaks_exact && options.is_alone_in_line;
+  message_.relays = speaks_exact ? options.relays : 0;
   TellSession(call);
   if (!node_.peers().SendAnyway(call.to, message_)) return false;
   node_.peers().outbox().NoteQuestion(call.to);
@@ -151,6 +176,7 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
 // already hold the call's arguments.
 void Forwarder::TellSession(const Call& call) {
   if (!message_.session.empty()) message_.session = {};
+  if (call.seen != nullptr) message_.session = *call.seen;
   cluster::SessionContext* const session = call.options.session;
   if (session == nullptr || session->size() == 0) return;
   const auto tell = [&](const cluster::KeyRef& ref) {
@@ -185,10 +211,21 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
   if (found == sent_.end() || found->second.call.to != from) return std::nullopt;
   const uint64_t line = found->second.line;
   std::optional<Origin> origin;
-  if (CameTooLate(message, summary) && now_us < PatientUntil(found->second)) {
+  const CallOptions& options = found->second.call.options;
+  const bool may_go_again = summary.status == Status::kRetry && options.until_us == INT64_MAX &&
+                            now_us < PatientUntil(found->second);
+  if (may_go_again && line == 0 && options.is_exact) {
+    lost_.push_back({std::move(found->second.call), std::nullopt});
+    sent_.erase(found);
+  } else if (may_go_again && CameTooLate(message, summary)) {
     Tracked late = std::move(found->second);
     sent_.erase(found);
     SendAgain(std::move(late), now_us);
+  } else if (may_go_again && line != 0 && lines_.at(line).under_way == 1 &&
+             lines_.at(line).waiting.empty() && message.reply == ErrorReply(kNoDecider).bytes) {
+    // No later write of the client can have overtaken this one, so it may take another way.
+    lost_.push_back({std::move(found->second.call), ErrorReply(kNoDecider)});
+    sent_.erase(found);
   } else {
     Call& call = found->second.call;
     if (cluster::SessionContext* const session = call.options.session) {
@@ -236,13 +273,17 @@ void Forwarder::LeaveLine(uint64_t id, int64_t now_us) {
     line.window = OpenWindow(waiting[0].call.to, length_us, now_us);
     line.closes_us = now_us + length_us;
   }
+  const bool has_other_way = std::ranges::any_of(waiting, [this](const Tracked& write) {
+    return write.sent_us != 0 && HasOtherWay(write.call);
+  });
   for (Tracked& write : waiting) {
     const cluster::NodeId to = write.call.to;
     // A pop for a client that is gone would take an item that nobody gets. A script of a chain has
     // missed its sequence number.
     const bool is_in_vain = (!line.key && write.call.command->HasFlag(kBlocking)) ||
                             FollowsInChain(*write.call.command, write.call.options);
-    if (is_in_vain || !node_.peers().health().IsLinked(to) || IsSilent(to, now_us)) {
+    if (is_in_vain || has_other_way || !node_.peers().health().Answers(to) ||
+        IsSilent(to, now_us)) {
       lost_.push_back({std::move(write.call), UnsentReply()});
       continue;
     }
@@ -298,22 +339,16 @@ void Forwarder::PeerDown(cluster::NodeId peer, int64_t now_us) {
   for (const uint64_t sequence : SentTo(peer)) {
     Tracked& tracked = sent_.at(sequence);
     tracked.is_cut_off = true;
-    if (tracked.line == 0) {
+    if (tracked.call.command->HasFlag(kReadOnly)) {
       Lose(sequence, now_us);
-    } else {
+    } else if (tracked.line != 0) {
       lines_.at(tracked.line).closes_us = 0;
     }
   }
 }
 
-void Forwarder::PeerGone(cluster::NodeId peer, int64_t now_us) {
-  for (const uint64_t sequence : SentTo(peer)) {
-    if (sent_.at(sequence).is_cut_off) Lose(sequence, now_us);
-  }
-}
-
 void Forwarder::Lose(uint64_t sequence, int64_t now_us) {
-  const bool reads = sent_.at(sequence).line == 0;
+  const bool reads = sent_.at(sequence).call.command->HasFlag(kReadOnly);
   End(sequence, reads ? std::nullopt : std::optional(ErrorReply(kWriteOfLostCoordinator)), now_us);
 }
 
@@ -337,10 +372,11 @@ void Forwarder::Postpone(int64_t by_us) {
 int64_t Forwarder::NextDeadline() const {
   if (!behind_copies_.empty()) return 0;
   if (in_order_.empty()) return INT64_MAX;
-  return std::max(sent_.at(in_order_.front()).sent_us + cluster_.rpc_timeout_us / 2, next_look_us_);
+  return std::max(sent_.at(in_order_.front()).sent_us + node_.peers().probe_step_us(),
+                  next_look_us_);
 }
 
-// Checks the calls that have waited for half an rpc timeout or longer. The check runs up to fifty
+// Checks the calls that have waited for a probe step or longer. The check runs up to fifty
 // times per rpc timeout. With thousands of calls it runs less often, because it would otherwise add
 // to the load that makes the calls wait.
 void Forwarder::OnTime(int64_t now_us) {
@@ -369,29 +405,23 @@ std::vector<uint64_t> Forwarder::LookAtOverdue(int64_t now_us) {
     const auto found = sent_.find(sequence);
     if (found == sent_.end()) continue;
     const Tracked& tracked = found->second;
-    if (now_us < tracked.sent_us + cluster_.rpc_timeout_us / 2) break;
+    if (now_us < tracked.sent_us + node_.peers().probe_step_us()) break;
     const cluster::NodeId to = tracked.call.to;
     Verdict& verdict = verdicts[to];
     if (!tracked.is_cut_off && verdict.calls++ < kOldest) {
-      AskForSignsOfLife(tracked.call, now_us);
-      verdict.is_in_vain = IsSilent(to, now_us) || node_.standings().Misses(to, node_.self());
+      node_.peers().Probe(to, tracked.sent_us, now_us);
+      if (now_us < tracked.sent_us + cluster_.rpc_timeout_us / 2) continue;
+      AskForSignOfLife(to, now_us);
+      verdict.is_in_vain = !node_.peers().health().Answers(to) || IsSilent(to, now_us) ||
+                           node_.standings().Misses(to, node_.self());
     }
     const bool is_in_vain = tracked.is_cut_off || verdict.is_in_vain ||
                             (now_us >= tracked.patient_until_us && now_us >= PatientUntil(tracked));
-    if (is_in_vain && (tracked.line == 0 || now_us >= tracked.window.safe_us))
+    if (is_in_vain &&
+        (tracked.call.command->HasFlag(kReadOnly) || now_us >= tracked.window.safe_us))
       lost.push_back(sequence);
   }
   return lost;
-}
-
-// Pings the call's coordinator, and the other owners of its key too. Otherwise, in a network
-// partition, the command would go to one unreachable owner after the other, and wait for each.
-void Forwarder::AskForSignsOfLife(const Call& call, int64_t now_us) {
-  AskForSignOfLife(call.to, now_us);
-  for (const cluster::NodeId owner :
-       node_.ring().OwnersOf(cluster::PartitionOfKey(call.ref().key))) {
-    if (owner != call.to && node_.peers().health().Answers(owner)) AskForSignOfLife(owner, now_us);
-  }
 }
 
 // Pings the peer, unless the last Ping still has time for its answer. A peer that stays silent for

@@ -43,6 +43,8 @@ class Forwarder {
     KeptCommand args;
     size_t key_index = 0;  // the index of the first key in `args`, or 0 if there is no key
     bool has_one_key = false;
+    // Of a call that is relayed for another gateway: what its client has seen, or nullptr.
+    const cluster::SeenOfKeys* seen = nullptr;
 
     cluster::KeyRef ref() const {
       return {options.database, key_index == 0 ? "" : args.at(key_index)};
@@ -61,8 +63,10 @@ class Forwarder {
   Forwarder(cluster::Node& node, cluster::Replica& store, const cluster::ClusterClock& clock,
             const ClusterOptions& cluster);
 
+  // The command does not run after `options.until_us`. `seen` must live until its reply.
   void Forward(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
-               const CallOptions& options, int64_t now_us);
+               const CallOptions& options, int64_t now_us,
+               const cluster::SeenOfKeys* seen = nullptr);
   // Sends a read that this class does not keep track of: the caller has to wait for the reply
   // itself. Returns the read's sequence number, or nullopt if the read cannot be sent.
   std::optional<uint64_t> SendUntracked(cluster::NodeId to, const Command& command, Args args,
@@ -78,11 +82,9 @@ class Forwarder {
   void Forget(const cluster::SessionContext& session);
 
   // Call when the link to `peer` has broken. The reads sent to it are lost at once. The writes
-  // count as lost only when their window has ended, since the peer may be alive and still run them.
+  // count as lost only when their window has ended, since the peer, or the holder to which it has
+  // relayed them, may still run them.
   void PeerDown(cluster::NodeId peer, int64_t now_us);
-  // Call when the process of a peer that is down is known to have ended. The writes sent to that
-  // peer then count as lost at once.
-  void PeerGone(cluster::NodeId peer, int64_t now_us);
   // Extends the waits for replies by `by_us`. Call it when this node was too busy to read its links
   // for that long.
   void Postpone(int64_t by_us);
@@ -109,7 +111,7 @@ class Forwarder {
   struct Tracked {
     Call call;
     uint64_t number = 0;  // numbers the commands in the order in which they were given to Forward
-    uint64_t line = 0;    // the id of the write's line in lines_, or 0 for a read
+    uint64_t line = 0;    // the id of the write's line in lines_, or 0 if it is in none
     int64_t began_us = 0;
     int64_t patient_until_us = 0;  // when the wait for the reply ends; PatientUntil may extend it
     int64_t needs_us = 0;  // the length of window that the command needs when it is sent next
@@ -128,7 +130,7 @@ class Forwarder {
     std::vector<Tracked> waiting{};
   };
   // The last Ping that was sent to a node to find out whether it is alive. When the reply to a
-  // command is overdue, its coordinator and the other owners of its key get such a Ping.
+  // command is overdue, its coordinator gets such a Ping.
   struct Probe {
     int64_t asked_us = 0;
     int64_t answer_by_us = 0;
@@ -137,6 +139,8 @@ class Forwarder {
   Call MakeCall(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
                 const CallOptions& options);
   Window OpenWindow(cluster::NodeId to, int64_t length_us, int64_t now_us) const;
+  Window WindowOfRelay(const Call& call, int64_t now_us) const;
+  bool HasOtherWay(const Call& call) const;
   void JoinLine(Tracked&& write, int64_t now_us);
   void Send(Tracked&& tracked, const Window& window, int64_t now_us);
   bool Transmit(uint64_t sequence, const Call& call, const Window& window);
@@ -147,7 +151,6 @@ class Forwarder {
   void End(uint64_t sequence, std::optional<Reply> reply, int64_t now_us);
   void DropAnswered();
   std::vector<uint64_t> LookAtOverdue(int64_t now_us);
-  void AskForSignsOfLife(const Call& call, int64_t now_us);
   void AskForSignOfLife(cluster::NodeId peer, int64_t now_us);
   bool IsSilent(cluster::NodeId peer, int64_t now_us) const;
   int64_t PatientUntil(const Tracked& tracked) const;

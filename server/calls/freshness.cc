@@ -4,6 +4,7 @@
 #include <ranges>
 #include <variant>
 
+#include "cluster/record/shown_value.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -22,12 +23,19 @@ bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
                                const CallOptions& options, cluster::Time now) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   return node_.leases().Allows(partition, options.levels, now.monotonic_us) &&
-         (!store_.open_keys().Has(ref) || IsPlanted(Mutation::kShowsOpenKeys)) &&
+         (!store_.open_keys().Has(ref) || MayShowOpen(ref, partition, now)) &&
          (store_.block_records().IntentOn(ref) != cluster::IntentState::kPending ||
           IsPlanted(Mutation::kReadsPastIntent)) &&
          (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
          (options.session == nullptr || (!options.session->IsAsking(partition) &&
                                          HasReceived(options.session->Find(ref), partition)));
+}
+
+// The holder may read its own open entries under its lease, as the reply waits for their release.
+bool Freshness::MayShowOpen(const cluster::KeyRef& ref, cluster::Partition partition,
+                            cluster::Time now) {
+  return node_.teams().MayRead(partition, now.monotonic_us) &&
+         !node_.teams().IsOpenElsewhere(ref, partition);
 }
 
 bool Freshness::HasAllSeen(const CoordinatedCall& call) {
@@ -36,24 +44,32 @@ bool Freshness::HasAllSeen(const CoordinatedCall& call) {
       [&](size_t key) { return HasReceived(call.SeenOf(key), call.PartitionOf(key)); });
 }
 
-// The session need not remember a write that every owner has.
-void Freshness::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
-                              const CallOptions& options, Writers& writers) {
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  const bool is_everywhere = node_.leases().IsEverywhere(partition, read.context);
-  if (is_everywhere && !read.paging) return;
-  if (!is_everywhere && options.session != nullptr)
+// While no member is away or behind, a released write is at every owner. The session need not
+// remember it then.
+bool Freshness::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+                              const CallOptions& options, cluster::Time now, ShownEntries& shown) {
+  const bool is_exact = !options.levels.reads_any_owner() && !store_.is_alone();
+  const auto unreleased = is_exact || store_.open_keys().Has(ref)
+                              ? node_.teams().UnreleasedIn(cluster::PartitionOfKey(ref.key))
+                              : std::nullopt;
+  if (unreleased && !IsPlanted(Mutation::kAnswersDirtyReads)) shown.push_back(*unreleased);
+  const bool is_everywhere = is_exact && !unreleased && node_.standings().has_nothing_to_say();
+  if (!is_everywhere && options.session != nullptr && !read.context.empty())
     options.session->Learn(ref, cluster::SeenOf(read));
-  dirty_.NoteLocal(ref, partition, options.levels, writers);
+  if (!is_exact || !node_.ring().is_home() || IsPlanted(Mutation::kHidesByOwnClock)) return true;
+  // The expiry of a collection is one of its elements, which `read` may have left packed.
+  return read.versions.empty() && !read.counter.IsLive()
+             ? read.context.empty() || !store_.IsDue(ref, now.unix_ms)
+             : !cluster::IsDue(read, cluster::GoneAt(read), now.unix_ms);
 }
 
 // The gateway of a forwarded call may be no owner, and may have to ask stand-ins next time. So its
 // session remembers every write.
-void Freshness::NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
-                              const cluster::Container& read) {
-  NoteLocalRead(ref, read, call.options, call.reads.writers);
+bool Freshness::NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
+                              const cluster::Container& read, cluster::Time now) {
   if (call.options.session == nullptr)
     NoteSeen(ref, cluster::SeenOf(read), nullptr, call.has_one_key(), call.result);
+  return NoteLocalRead(ref, read, call.options, now, call.reads.shown);
 }
 
 bool Freshness::CountsLocally(const CoordinatedCall& call) {
@@ -69,41 +85,39 @@ bool Freshness::MayWriteBlindly(const CoordinatedCall& call) {
                              [&](size_t key) { return HasLostNothing(store_, call, key); });
 }
 
-// Whether a read of the partition would bring the call nothing new. With R=1 or without peers, a
-// read asks only this replica. Unless the call is a decision, it is then enough that this replica
-// may answer local reads.
-bool Freshness::IsCurrent(const CoordinatedCall& call, cluster::Partition partition) {
-  const cluster::Levels& levels = call.options.levels;
-  if (!call.decision && (levels.r == 1 || store_.is_alone()))
-    return node_.leases().Allows(partition, levels, 0);
-  return node_.teams().IsCurrent(partition, levels);
+// A blind write and an increment need no old value for their reply's sake, so R does not matter.
+cluster::Levels Freshness::LevelsToRead(const CoordinatedCall& call) {
+  cluster::Levels levels = call.options.levels;
+  if (call.under_term && (call.access == Access::kBlindWrite ||
+                          std::holds_alternative<IncrByOp>(call.request.operation))) {
+    levels.r = static_cast<uint8_t>(cluster::MajorityOf(levels.n));
+    levels.pr = 0;
+  }
+  return levels;
 }
 
-// The reply of an update may depend on keys that it only reads. With several keys the stream of
-// writes must be in use, in which that reply waits behind the earlier writes of the whole team.
-bool Freshness::MaySkipRead(const CoordinatedCall& call) {
-  const size_t keys = call.request.keys.size();
-  if (!IsPlainWrite(call.ordering) || keys == 0) return false;
-  const auto needs_no_read = [&](size_t key) {
-    const cluster::Partition partition = call.PartitionOf(key);
-    if (keys > 1 && !(node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
-                      node_.writes().Streams(partition, call.options.levels)))
-      return false;
-    return IsCurrent(call, partition) && HasReceived(call.SeenOf(key), partition) &&
-           store_.IsComplete(partition);
-  };
-  return std::ranges::all_of(std::views::iota(size_t{0}, keys), needs_no_read);
-}
-
+// An open key was read, if need be, by the command that has opened it.
 bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key) {
   const cluster::Partition partition = call.PartitionOf(key);
-  return IsCurrent(call, partition) && HasReceived(call.SeenOf(key), partition) &&
-         !store_.IsDamaged(call.request.keys[key]);
+  const cluster::KeyRef& ref = call.request.keys[key];
+  const cluster::Levels levels = LevelsToRead(call);
+  if (call.only_reads() && levels.r > cluster::MajorityOf(levels.n)) return false;
+  return (node_.teams().IsCurrent(partition, levels) ||
+          (levels.pr == 0 && store_.open_keys().Has(ref))) &&
+         HasReceived(call.SeenOf(key), partition) && !store_.IsDamaged(ref);
 }
 
-bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref) {
+// A block without a term has no probe that its reply could wait for.
+bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref,
+                             cluster::Time now) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  return IsCurrent(call, partition) && !store_.page_work().IsHeld(ref) && !store_.IsDamaged(ref);
+  const cluster::Levels& levels = call.options.levels;
+  const bool is_current = call.under_term
+                              ? node_.teams().IsCurrent(partition, levels)
+                              : node_.leases().Allows(partition, levels, now.monotonic_us) &&
+                                    !node_.teams().UnreleasedIn(partition) &&
+                                    !store_.IsDue(ref, now.unix_ms);
+  return is_current && !store_.page_work().IsHeld(ref) && !store_.IsDamaged(ref);
 }
 
 bool Freshness::HasReceived(const cluster::Seen* seen, cluster::Partition partition) {

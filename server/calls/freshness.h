@@ -1,6 +1,6 @@
 // Says whether this node's replica is up to date enough that a command need not read other
-// replicas. A read needs the lease for that. A write needs no lease, and so no clock: it needs a
-// coordinator that is current (catch_up.h).
+// replicas. A local read needs the lease for that. A command under a term needs no lease, and so no
+// clock: it needs a holder that is current (catch_up.h).
 #pragma once
 
 #include <cstddef>
@@ -13,8 +13,7 @@ namespace cartwheel::server {
 class Freshness {
  public:
   // All references must outlive this object.
-  Freshness(cluster::Node& node, cluster::Replica& store, DirtyReads& dirty)
-      : node_(node), store_(store), dirty_(dirty) {}
+  Freshness(cluster::Node& node, cluster::Replica& store) : node_(node), store_(store) {}
 
   // Whether a read of the key may be answered from this replica alone. If `options` have no
   // session, the caller has to check HasReceived too.
@@ -25,33 +24,35 @@ class Freshness {
   // Whether this replica has received all writes that a client has seen of a key. `seen` is nullptr
   // if the client has seen none.
   bool HasReceived(const cluster::Seen* seen, cluster::Partition partition);
-  // Lets the client's session remember the record that a local read has shown, and notes whether
-  // the read is dirty.
-  void NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
-                     const CallOptions& options, Writers& writers);
-  void NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
-                     const cluster::Container& read);
-  // Whether the call is an increment that may run without a read. The increments of different nodes
-  // add up in a merge, so a complete replica need not first read the increments that it lacks.
+  // Lets the client's session remember the record that a local read has shown, and adds the entry
+  // that its reply waits for to `shown`. Returns false if the record is due by this node's clock,
+  // which only an entry may say.
+  bool NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+                     const CallOptions& options, cluster::Time now, ShownEntries& shown);
+  bool NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
+                     const cluster::Container& read, cluster::Time now);
+
+  // Whether the call is a sloppy increment that may run without a read. The increments of different
+  // nodes add up in a merge, so a complete replica need not first read the increments that it
+  // lacks.
   bool CountsLocally(const CoordinatedCall& call);
-  // Whether the call is a blind write that may run without a read. It replaces what this replica
-  // has of its keys, so an owner that may have lost one of their records has to read first. The
-  // client's session cannot make up for the loss: it leaves out the writes that all owners had.
+  // Whether the call is a sloppy blind write that may run without a read. It replaces what this
+  // replica has of its keys, so an owner that may have lost one of their records has to read first.
+  // The client's session cannot make up for the loss: it leaves out the writes that all owners had.
   bool MayWriteBlindly(const CoordinatedCall& call);
-  // Whether the call is a plain update that may run without a read.
-  bool MaySkipRead(const CoordinatedCall& call);
-  // Whether a decision may use its key with the index `key` without a read.
+  // Whether a call under a term may use its key with the index `key` without a read.
   bool NeedsNoRead(const CoordinatedCall& call, size_t key);
+  // Returns the levels of the read that comes before the call.
+  static cluster::Levels LevelsToRead(const CoordinatedCall& call);
   // Whether an atomic block may use a key that it has not declared without a read. The caller has
   // to check that the block still has its term.
-  bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref);
+  bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref, cluster::Time now);
 
  private:
-  bool IsCurrent(const CoordinatedCall& call, cluster::Partition partition);
+  bool MayShowOpen(const cluster::KeyRef& ref, cluster::Partition partition, cluster::Time now);
 
   cluster::Node& node_;
   cluster::Replica& store_;
-  DirtyReads& dirty_;
 };
 
 }  // namespace cartwheel::server

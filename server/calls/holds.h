@@ -53,6 +53,7 @@ class Holds {
   // While `holds_all` is true, a moment (docs/moments.md) holds all keys. Only the steps that end
   // blocks go on.
   void HoldAll(bool holds_all) { holds_all_ = holds_all; }
+  bool holds_all() const { return holds_all_; }
 
   // ---- calls. Each check returns nullopt if the call may go on, and otherwise its next stage.
 

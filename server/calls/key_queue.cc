@@ -23,6 +23,7 @@ void KeyQueue::JoinLines(CoordinatedCall& call) {
   storage::Check(!call.has_run && call.line_keys == 0,
                  "a call joins its lines once, before it runs");
   call.line_keys = static_cast<uint8_t>(KeysInLine(call));
+  own_in_line_ += call.options.is_at_gateway && call.line_keys > 0 ? 1 : 0;
   for (size_t i = 0; i < call.line_keys; ++i) lines_.Add(call.request.keys[i].key, call.id);
 }
 
@@ -34,6 +35,7 @@ void KeyQueue::NoteHasRun(CoordinatedCall& call) {
 
 void KeyQueue::LeaveLines(CoordinatedCall& call) {
   const size_t keys = std::exchange(call.line_keys, 0);
+  own_in_line_ -= call.options.is_at_gateway ? 1 : 0;
   for (const cluster::KeyRef& left : std::span(call.request.keys).first(keys)) {
     const auto first = lines_.Remove(left.key, call.id);
     if (!first) continue;

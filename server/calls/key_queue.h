@@ -26,6 +26,8 @@ class KeyQueue {
 
   bool MustFollow(const CoordinatedCall& call) const;
   void JoinLines(CoordinatedCall& call);
+  // Whether writes of this node's own clients are in lines. They have come back from another node.
+  bool has_own_in_line() const { return own_in_line_ > 0; }
 
   // ---- large collections
 
@@ -59,6 +61,7 @@ class KeyQueue {
   KeyLines lines_;
   std::set<CallId> parked_;
   std::set<CallId> in_order_;
+  size_t own_in_line_ = 0;
   bool resumes_ = false;
 };
 

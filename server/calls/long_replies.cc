@@ -41,9 +41,9 @@ void LongReplySender::OnTime(cluster::Peers& peers, int64_t now_us) {
   });
 }
 
-void LongReplyReceiver::Await(uint64_t sequence, cluster::NodeId from, ReplyPlace place,
+void LongReplyReceiver::Await(uint64_t sequence, cluster::NodeId from, const Origin& origin,
                               int64_t now_us) {
-  awaited_.emplace(sequence, Reply{place, from, now_us + kLongReplyPatienceUs});
+  awaited_.emplace(sequence, Reply{origin, from, now_us + kLongReplyPatienceUs});
 }
 
 std::optional<LongReplyReceiver::Reply> LongReplyReceiver::Take(uint64_t sequence,
@@ -58,11 +58,11 @@ std::optional<LongReplyReceiver::Reply> LongReplyReceiver::Take(uint64_t sequenc
   return std::move(awaited_.extract(found).mapped());
 }
 
-std::vector<ReplyPlace> LongReplyReceiver::TakeLost(int64_t now_us, cluster::NodeId down) {
-  std::vector<ReplyPlace> lost;
+std::vector<Origin> LongReplyReceiver::TakeLost(int64_t now_us, cluster::NodeId down) {
+  std::vector<Origin> lost;
   std::erase_if(awaited_, [&](const auto& each) {
     const bool is_lost = each.second.from == down || each.second.until_us <= now_us;
-    if (is_lost) lost.push_back(each.second.place);
+    if (is_lost) lost.push_back(each.second.origin);
     return is_lost;
   });
   return lost;

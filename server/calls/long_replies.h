@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "cluster/members/peers.h"
+#include "server/calls/origin.h"
 #include "server/client/session.h"
 
 namespace cartwheel::server {
@@ -54,20 +55,20 @@ class LongReplySender {
 class LongReplyReceiver {
  public:
   struct Reply {
-    ReplyPlace place;
+    Origin origin;
     cluster::NodeId from;
     int64_t until_us;
     std::string bytes{};
   };
 
-  void Await(uint64_t sequence, cluster::NodeId from, ReplyPlace place, int64_t now_us);
+  void Await(uint64_t sequence, cluster::NodeId from, const Origin& origin, int64_t now_us);
   // Adds `part` to its reply. Returns the whole reply if this was the last part. Returns nullopt if
   // more parts follow, or if no such reply is awaited.
   std::optional<Reply> Take(uint64_t sequence, cluster::NodeId from, std::string_view part,
                             int64_t now_us);
   // Stops waiting for the replies that are overdue, and for those from the node `down`. Returns the
-  // places that were reserved for these replies.
-  std::vector<ReplyPlace> TakeLost(int64_t now_us, cluster::NodeId down = cluster::kNoNode);
+  // origins of these replies.
+  std::vector<Origin> TakeLost(int64_t now_us, cluster::NodeId down = cluster::kNoNode);
   int64_t NextDeadline() const {
     int64_t earliest = INT64_MAX;
     for (const auto& [sequence, reply] : awaited_) earliest = std::min(earliest, reply.until_us);

@@ -47,8 +47,13 @@ struct ForStep {
   uint64_t round;
   size_t part;
 };
-using Origin =
-    std::variant<ReplyPlace, ForPeer, ForGatherer, ForWalk, ForDecision, ForWait, ForStep>;
+// The origin of what a call of the Coordinator has passed on (coordinator.h).
+struct ForRelay {
+  uint64_t call;
+};
+
+using Origin = std::variant<ReplyPlace, ForPeer, ForGatherer, ForWalk, ForDecision, ForWait,
+                            ForStep, ForRelay>;
 
 using WriteRanges = boost::container::small_vector<cluster::WriteRange, 1>;
 

@@ -34,7 +34,7 @@ class PendingWrites {
     bool has_ended = false;
     bool has_one_key = false;
     bool is_block = false;
-    bool is_decision = false;
+    bool has_term = false;
     bool changes = true;  // false if the call changes no key, and only waits for a probe
     uint32_t waiting = 0;
     CallId goes_on = 0;  // the call's id if it copies a collection in slices and so goes on, or 0

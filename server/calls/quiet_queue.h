@@ -1,6 +1,6 @@
 // Keeps the calls that wait for a quiet moment, in which no key is open (cluster/decision/quiet.h).
 // Some calls need that moment, because one of their keys is open and they must neither show nor
-// change an open key (Await). The other calls are decisions that are held back, because they would
+// change an open key (Await). The other calls are writes that are held back, because they would
 // open more keys and so delay that moment (Hold).
 #pragma once
 

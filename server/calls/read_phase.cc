@@ -17,6 +17,8 @@
 namespace cartwheel::server {
 namespace {
 
+constexpr int64_t kLookAtLeasesUs = 2'000;
+
 bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
   if (!own.context.Includes(merged.context) || own.decision < merged.decision) return false;
   if (!merged.paging) return !own.paging || merged.context.empty();
@@ -52,20 +54,21 @@ inline bool ReadPhase::ParseLocalRead(const Command& command, Args args, const C
 bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions& options,
                             cluster::Time now, resp::ReplyWriter& reply, LocalRead& read) {
   if (!ParseLocalRead(command, args, options, now)) return false;
-  read.writers.clear();
+  read.shown.clear();
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
-    parts_.freshness.NoteLocalRead(ref, record, options, read.writers);
+    return parts_.freshness.NoteLocalRead(ref, record, options, now, read.shown);
   };
   const auto summary = RunOnReplica(local_request_, learn, now, reply);
   if (!summary) return false;
   read.summary = *summary;
   parts_.counts.lone_reads += local_request_.keys.size();
+  parts_.counts.sloppy_by_wish += options.levels.reads_any_owner() ? 1 : 0;
   return true;
 }
 
 bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions& options,
                             const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
-                            Writers& writers) {
+                            ShownEntries& shown) {
   if (!ParseLocalRead(command, args, options, now)) return false;
   const auto& keys = local_request_.keys;
   const auto has_seen = [&](const cluster::KeyRef& ref) {
@@ -74,8 +77,8 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
   };
   if (!seen.empty() && !std::ranges::all_of(keys, has_seen)) return false;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
-    parts_.freshness.NoteLocalRead(ref, record, options, writers);
     NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
+    return parts_.freshness.NoteLocalRead(ref, record, options, now, shown);
   };
   resp::ReplyWriter reply(result.reply.bytes, options.protocol);
   const auto summary = RunOnReplica(local_request_, learn, now, reply);
@@ -87,13 +90,17 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
 }
 
 // Runs a read on this replica's records as they are stored, and calls `learn` with each. Returns
-// nullopt if a record or one of its pages may be damaged here. The reply is taken back then, so
-// that the caller asks the other owners, which may have an intact copy.
+// nullopt if `learn` returns false, or if a record or one of its pages may be damaged here. The
+// reply is taken back then, and the caller asks the holder.
 template <typename Learn>
 std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, const Learn& learn,
                                                     cluster::Time now, resp::ReplyWriter& reply) {
   const bool has_one_key = request.keys.size() == 1;
-  const RunOptions::OnLoad on_load = std::cref(learn);
+  bool may_show = true;
+  const auto learn_each = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
+    may_show &= learn(ref, record);
+  };
+  const RunOptions::OnLoad on_load = std::cref(learn_each);
   const size_t reply_began = reply.size();
   const Outcome outcome = executor_.Run(
       request, {}, {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load},
@@ -102,25 +109,77 @@ std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, c
     return has_one_key ? static_cast<bool>(outcome.last_read->paging)
                        : outcome.summary.status != Status::kWrongType;
   };
-  if (outcome.is_unreadable || (outcome.summary.is_error() && may_be_of_page())) {
+  if (outcome.is_unreadable || (outcome.summary.is_error() && may_be_of_page()) ||
+      !(has_one_key ? learn(request.keys[0], *outcome.last_read) : may_show)) {
     reply.TakeBack(reply_began, reply.size());
     return std::nullopt;
   }
-  if (has_one_key) learn(request.keys[0], *outcome.last_read);
   return outcome.summary;
 }
 
-// As ReadLocally, for a call that has the lease: one that was forwarded, or has had to wait.
-std::optional<CallStage> ReadPhase::AnswerAlone(CoordinatedCall& call, cluster::Time now) {
-  if (call.decision || ReadsByPattern(*call.command, call.args) ||
-      !parts_.freshness.HasAllSeen(call))
-    return std::nullopt;
-  const auto learn = [this, &call](const cluster::KeyRef& ref, const cluster::Container& read) {
-    parts_.freshness.NoteLocalRead(call, ref, read);
+// The lease has to cover all keys. If only some were read here, the reply could show a part of an
+// atomic block: the keys read here from before the block, and the others from after it.
+//
+// While a client's reads ask other nodes, its later reads of these partitions must ask too. So the
+// client waits for its replies if it could read alone afterwards.
+bool ReadPhase::MayReadLocally(CoordinatedCall& call, cluster::Time now) {
+  cluster::SessionContext* const session = call.options.session;
+  CallOptions options{.levels = call.options.levels};
+  bool has_leases = true;
+  bool is_asking = false;
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    const cluster::Partition partition = call.PartitionOf(key);
+    has_leases &=
+        parts_.freshness.MayReadLocally(call.request.keys[key], call.command->needs, options, now);
+    is_asking |= session != nullptr && !call.reads.is_first_to_ask && session->IsAsking(partition);
+  }
+  if (has_leases && !is_asking) return parts_.freshness.HasAllSeen(call);
+  NoteAsking(call);
+  if (session != nullptr)
+    session->asking()->keeps_from_reading_alone |= has_leases || IsLeaseComing(call, now);
+  return false;
+}
+
+bool ReadPhase::IsLeaseComing(const CoordinatedCall& call, cluster::Time now) const {
+  return std::ranges::any_of(
+      std::views::iota(size_t{0}, call.request.keys.size()), [&](size_t key) {
+        return node_.teams().IsLeaseComing(call.PartitionOf(key), now.monotonic_us);
+      });
+}
+
+void ReadPhase::AwaitLease(const CoordinatedCall& call, cluster::Time now) {
+  awaiting_leases_.push_back(call.id);
+  look_at_leases_us_ = std::min(look_at_leases_us_, now.monotonic_us + kLookAtLeasesUs);
+}
+
+std::vector<CallId> ReadPhase::TakeAfterLeases(cluster::Time now) {
+  std::vector<CallId> due;
+  for (const CallId id : std::exchange(awaiting_leases_, {}))
+    (IsLeaseComing(parts_.calls.at(id), now) ? awaiting_leases_ : due).push_back(id);
+  look_at_leases_us_ = awaiting_leases_.empty() ? INT64_MAX : now.monotonic_us + kLookAtLeasesUs;
+  return due;
+}
+
+// The lease takes one round trip, and a probe at the holder two.
+std::optional<CallStage> ReadPhase::ReadCallLocally(CoordinatedCall& call, cluster::Time now) {
+  if (const auto next = parts_.holds.CheckBeforeRead(call, now)) return next;
+  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& read) {
+    return parts_.freshness.NoteLocalRead(call, ref, read, now);
   };
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
-  const auto summary = RunOnReplica(call.request, learn, now, reply);
-  if (!summary) return std::nullopt;
+  const auto summary = !ReadsByPattern(*call.command, call.args) && MayReadLocally(call, now)
+                           ? RunOnReplica(call.request, learn, now, reply)
+                           : std::nullopt;
+  if (!summary && IsLeaseComing(call, now)) {
+    NoteAsking(call);
+    return CallStage::kAwaitsLease;
+  }
+  (summary ? parts_.counts.lone_reads : parts_.counts.asked_reads) += call.request.keys.size();
+  if (!summary) {
+    call.reads.shown.clear();
+    NoteAsking(call);
+    return std::nullopt;
+  }
   call.result.reply.summary = *summary;
   return call.Finish(executor_.uncommitted() || node_.has_staged());
 }
@@ -128,7 +187,7 @@ std::optional<CallStage> ReadPhase::AnswerAlone(CoordinatedCall& call, cluster::
 bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
   const auto may_read = [&](const cluster::KeyRef& ref) {
     return parts_.freshness.MayReadLocally(ref, call.command->needs, call.options, now) &&
-           !store_.IsDamaged(ref);
+           !store_.IsDamaged(ref) && !store_.IsDue(ref, now.unix_ms);
   };
   if (!IsBlock(*call.command) || !call.command->HasFlag(kReadOnly) ||
       call.options.session == nullptr || parts_.queue.keeps_any_order() ||
@@ -136,7 +195,7 @@ bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
     return false;
   for (const cluster::KeyRef& ref : call.request.keys) {
     if (store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
-      parts_.freshness.NoteLocalRead(call, ref, loaded_.container());
+      parts_.freshness.NoteLocalRead(call, ref, loaded_.container(), now);
   }
   parts_.counts.lone_reads += call.request.keys.size();
   return true;
@@ -165,30 +224,6 @@ bool ReadPhase::DoubtsOwnCopy(const CoordinatedCall& call, size_t key, cluster::
          });
 }
 
-// Whether a read may be served by this replica alone, which needs the lease for all of its keys. If
-// only some keys were read here, the reply could show a part of an atomic block: the keys read here
-// from before the block, and the keys that other owners answer for from after it.
-bool ReadPhase::ReadsAlone(CoordinatedCall& call, cluster::Time now) {
-  if (call.access != Access::kRead) return false;
-  cluster::SessionContext* const session = call.options.session;
-  const size_t keys = call.request.keys.size();
-  bool has_leases = true;
-  bool is_asking = false;
-  for (size_t key = 0; key < keys; ++key) {
-    const cluster::Partition partition = call.PartitionOf(key);
-    has_leases &= node_.leases().Allows(partition, call.options.levels, now.monotonic_us);
-    is_asking |= session != nullptr && !call.reads.is_first_to_ask && session->IsAsking(partition);
-  }
-  if (has_leases && !is_asking) {
-    parts_.counts.lone_reads += keys;
-    return true;
-  }
-  parts_.counts.asked_reads += keys;
-  NoteAsking(call);
-  if (session != nullptr) session->asking()->keeps_from_reading_alone |= has_leases;
-  return false;
-}
-
 void ReadPhase::NoteAsking(CoordinatedCall& call) {
   if (call.options.session == nullptr) return;
   auto& asking = call.options.session->asking();
@@ -203,12 +238,11 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   storage::Check(reads.awaited == 0, "a call has one round of reads under way");
   if (const auto next = parts_.holds.CheckBeforeRead(call, now)) return *next;
   const size_t keys = call.request.keys.size();
-  // A decision reads only the keys for which this replica may not be current, but at least one key.
-  // Other calls read all their keys.
+  // A call under a term reads only the keys for which this replica may not be current, but at least
+  // one key. Other calls read all their keys.
   boost::container::small_vector<size_t, 4> wanted;
   for (size_t key = 0; key < keys; ++key) {
-    if (call.access == Access::kRead || !parts_.terms.IsLogged(call, key) ||
-        !parts_.freshness.NeedsNoRead(call, key))
+    if (!parts_.terms.IsLogged(call, key) || !parts_.freshness.NeedsNoRead(call, key))
       wanted.push_back(key);
   }
   if (wanted.empty()) wanted.push_back(0);
@@ -220,7 +254,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
     }
     return parts_.quiet.Await(call, CallStage::kStart);
   }
-  if (call.decision) call.decision->has_read = true;
+  if (call.under_term) call.under_term->has_read = true;
   reads.only = nullptr;
   reads.merged.clear();
 
@@ -229,15 +263,11 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   if (keys > 1) reads.merged.resize(keys);
   // With R=1 the read begins with this replica. It asks other replicas only if the client has seen
   // a write that this replica lacks.
-  cluster::Levels levels = call.options.levels;
-  if (ReadsAlone(call, now)) {
-    if (const auto next = AnswerAlone(call, now)) return *next;
-    NoteAsking(call);
-    levels.r = 1;
-  }
+  cluster::Levels levels = Freshness::LevelsToRead(call);
+  if (call.only_reads()) NoteAsking(call);
   // A blind write asks only for the lost writes that its client's session has left out. All owners
   // had these, so any complete one will do.
-  if (IsPlainBlindWrite(call)) levels.r = 1;
+  if (IsSloppyBlindWrite(call)) levels.r = 1;
   // The requests for all keys travel to each peer in one message. So the peer answers for all keys
   // from the same state of its replica.
   const cluster::Outbox::Whole whole(node_.peers().outbox());
@@ -318,14 +348,16 @@ void ReadPhase::OnCommit(bool committed) {
 
 CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
   if (const auto next = CheckOutcome(call, now)) return *next;
-  bool runs_here = call.access != Access::kRead;
+  // An exact read runs on the holder's replica, and its reply waits for a probe.
+  const bool shows_answers = call.access == Access::kRead && !call.under_term;
+  bool runs_here = !shows_answers;
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::KeyRef& ref = call.request.keys[i];
     const cluster::Container& merged = call.reads.MergedOf(i);
     if (store_.pages().has_any() && store_.Owns(ref) && store_.IsComplete(call.PartitionOf(i)) &&
         IsAheadOfQuorum(store_.pages().Find(ref), merged))
       return CallStage::kRead;
-    if (call.command->HasFlag(kReadOnly))
+    if (call.command->HasFlag(kReadOnly) && !call.under_term)
       parts_.dirty.NoteMerged(ref, merged, call.options.levels, call.reads.writers);
     const cluster::Seen seen = cluster::SeenOf(merged);
     NoteSeen(ref, seen, call.options.session, call.has_one_key(), call.result);
@@ -343,15 +375,14 @@ CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
       return parts_.quiet.Await(call, CallStage::kHasRead);
     }
     if (const auto next = TakeIntoReplica(call, now)) return *next;
-    if (call.access == Access::kRead && (executor_.uncommitted() || node_.has_staged()))
-      NoteUncommitted(call);
+    if (shows_answers && (executor_.uncommitted() || node_.has_staged())) NoteUncommitted(call);
   }
-  if (call.access == Access::kRead) return Answer(call, now);
+  if (shows_answers) return Answer(call, now);
   call.reads.only = nullptr;
-  if (IsSecondAttempt(call)) return JudgeSecondAttempt(call, node_, store_);
+  if (IsSecondAttempt(call)) return JudgeSecondAttempt(call, store_);
   // The merged answers may show that a decision has last written the key, which this replica did
-  // not know before. A plain write may then need a term after all.
-  if (parts_.terms.BeginDecision(call, now)) return CallStage::kAskForTerm;
+  // not know before. A sloppy write may then need a term after all.
+  if (parts_.terms.BeginWait(call, now)) return CallStage::kAskForTerm;
   return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;
 }
 
@@ -360,7 +391,7 @@ CallStage ReadPhase::OnHasRead(CoordinatedCall& call, cluster::Time now) {
 std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster::Time now) {
   const CallReads& reads = call.reads;
   if (reads.is_too_large) return call.Fail(ErrorReply(kTooLargeToBorrow));
-  if (const auto next = call.decision ? parts_.terms.CheckMajority(call) : std::nullopt)
+  if (const auto next = call.under_term ? parts_.terms.CheckMajority(call, now) : std::nullopt)
     return next;
 
   if (reads.failure) {
@@ -387,7 +418,8 @@ bool ReadPhase::AwaitsCopy(CoordinatedCall& call, cluster::Time now) {
   if (reads.missed == CallReads::Missed::kNothing || !node_.ring().has_regions() ||
       !node_.regions().ReachesAnother(call.PartitionOf(0)))
     return false;
-  if (reads.awaits_copy_until_us == 0) reads.awaits_copy_until_us = parts_.terms.EndOfWait(now);
+  if (reads.awaits_copy_until_us == 0)
+    reads.awaits_copy_until_us = now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
   const std::string_view key = call.request.keys[0].key;
   if (now.monotonic_us < reads.awaits_copy_until_us && !given_up_.Has(key, now.monotonic_us))
     return true;
@@ -409,7 +441,7 @@ std::vector<CallId> ReadPhase::TakeAfterCopies(cluster::Time now) {
 }
 
 int64_t ReadPhase::NextDeadline() const {
-  int64_t next_us = INT64_MAX;
+  int64_t next_us = look_at_leases_us_;
   for (const CallId id : awaiting_copies_)
     next_us = std::min(next_us, parts_.calls.at(id).reads.awaits_copy_until_us);
   return next_us;
@@ -468,8 +500,9 @@ bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
 bool ReadPhase::MeetsOpenKey(const CoordinatedCall& call, cluster::Time now) {
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     if (!store_.open_keys().Has(call.request.keys[key])) continue;
-    if (call.access == Access::kRead ? cluster::ShowsPages(call.reads.MergedOf(key), now.unix_ms)
-                                     : NeedsMerge(call, key))
+    if (call.access == Access::kRead && !call.under_term
+            ? cluster::ShowsPages(call.reads.MergedOf(key), now.unix_ms)
+            : NeedsMerge(call, key))
       return true;
   }
   return false;
@@ -480,7 +513,9 @@ bool ReadPhase::MeetsOpenKey(const CoordinatedCall& call, cluster::Time now) {
 std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::Container& merged = call.reads.MergedOf(i);
-    if (call.access == Access::kRead && !cluster::ShowsPages(merged, now.unix_ms)) continue;
+    if (call.access == Access::kRead && !call.under_term &&
+        !cluster::ShowsPages(merged, now.unix_ms))
+      continue;
     if (!store_.Owns(call.request.keys[i])) Borrow(call.request.keys[i], merged);
     if (!NeedsMerge(call, i)) continue;
     executor_.NoteChange();

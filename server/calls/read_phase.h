@@ -25,7 +25,7 @@ namespace cartwheel::server {
 // What a local read has found besides its reply. The caller reuses the object.
 struct LocalRead {
   ReplySummary summary;
-  Writers writers;
+  ShownEntries shown;
 };
 
 class ReadPhase {
@@ -51,7 +51,10 @@ class ReadPhase {
                    resp::ReplyWriter& reply, LocalRead& read);
   bool ReadForPeer(const Command& command, Args args, const CallOptions& options,
                    const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
-                   Writers& writers);
+                   ShownEntries& shown);
+  // The same for a read that is a call already. Returns its next stage, or nullopt if it has to ask
+  // other nodes.
+  std::optional<CallStage> ReadCallLocally(CoordinatedCall& call, cluster::Time now);
   // Whether the call is a read-only script of this node's client that can run at once, because the
   // lease covers all of its keys. If so, they count as read.
   bool ReadsBlockLocally(CoordinatedCall& call, cluster::Time now);
@@ -64,6 +67,10 @@ class ReadPhase {
   // Returns the call if `done` ends the last of its reads, or else nullptr.
   CoordinatedCall* On(const cluster::ReadDone& done);
   CallStage OnHasRead(CoordinatedCall& call, cluster::Time now);
+
+  void AwaitLease(const CoordinatedCall& call, cluster::Time now);
+  // Returns the calls in the stage kAwaitsLease whose leases have come, or are not going to.
+  std::vector<CallId> TakeAfterLeases(cluster::Time now);
 
   void AwaitCopy(const CoordinatedCall& call) { awaiting_copies_.push_back(call.id); }
   // Removes and returns the calls in the stage kAwaitsCopy that have to read again now, because
@@ -84,10 +91,10 @@ class ReadPhase {
   template <typename Learn>
   std::optional<ReplySummary> RunOnReplica(OperationRequest& request, const Learn& learn,
                                            cluster::Time now, resp::ReplyWriter& reply);
-  std::optional<CallStage> AnswerAlone(CoordinatedCall& call, cluster::Time now);
   bool NeedsKnowledge(const CoordinatedCall& call) const;
   bool DoubtsOwnCopy(const CoordinatedCall& call, size_t key, cluster::Time now) const;
-  bool ReadsAlone(CoordinatedCall& call, cluster::Time now);
+  bool MayReadLocally(CoordinatedCall& call, cluster::Time now);
+  bool IsLeaseComing(const CoordinatedCall& call, cluster::Time now) const;
   std::optional<CallStage> CheckOutcome(CoordinatedCall& call, cluster::Time now);
   bool AwaitsCopy(CoordinatedCall& call, cluster::Time now);
   static std::optional<CallStage> CheckSession(CoordinatedCall& call);
@@ -106,6 +113,8 @@ class ReadPhase {
   boost::unordered_flat_map<cluster::RequestId, Part> awaited_;
   // The calls whose reads have shown changes that this turn has yet to commit.
   std::vector<CallId> read_uncommitted_;
+  std::vector<CallId> awaiting_leases_;
+  int64_t look_at_leases_us_ = INT64_MAX;
   std::vector<CallId> awaiting_copies_;
   GivenUpCopies given_up_;
   // How many copies the node had applied when TakeAfterCopies last looked.

@@ -48,7 +48,8 @@ inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command
   const cluster::Routing& routing = node_.routing();
   KeyPlaces places{.self = cluster_.self,
                    .is_one_team = routing.IsOneTeam(),
-                   .has_tag_rules = !tagging().empty()};
+                   .has_tag_rules = !tagging().empty(),
+                   .has_writes_back = coordinator_.has_own_in_line()};
   const cluster::KeyRef first{options.database, keys.empty() ? "" : args[keys[0]]};
   const auto others = keys.subspan(keys.empty() ? 0 : 1);
   if (!places.is_one_team && (!others.empty() || shape.has_unnamed_keys)) {
@@ -57,8 +58,8 @@ inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command
         others, [&](size_t index) { return routing.AreOfOneTeam(first.key, args[index]); });
   }
   const bool is_later = shape.history.attempt == CallAttempt::kLater;
-  if (shape.wants_term() || is_later || shape.history.follows_decision)
-    places.decider = routing.CoordinatorOf(first, options.levels);
+  if (shape.wants_term() || is_later)
+    places.decider = routing.TowardsHolderOf(first, options.levels);
   if (shape.wants_term()) {
     places.is_moving =
         places.decider != places.self && std::ranges::any_of(keys, [&](size_t index) {
@@ -73,14 +74,13 @@ inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
     if (partition == cluster::PartitionOfKey(first.key)) return true;
     const bool needs_own_term =
-        shape.ordering == Ordering::kLikeKey &&
-        !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first.key)) &&
-        store_.IsDecided(ref, partition);
+        !shape.only_reads &&
+        !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first.key));
     return !needs_own_term &&
            CoordinatorOf(command, shape.ordering, ref, options.levels) == places.of_first_key;
   });
   if (shape.only_reads && places.has_several_nodes && !places.has_several_teams)
-    places.coordinator = routing.CoordinatorOf(first);
+    places.coordinator = routing.TowardsHolderOf(first);
   if (shape.only_reads && shape.history.is_only_call && others.empty() &&
       places.of_first_key == places.self)
     places.with_index = OwnerWithIndex(command, first);
@@ -103,11 +103,13 @@ cluster::NodeId Router::OwnerWithIndex(const Command& command, const cluster::Ke
 
 cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
                                       const cluster::KeyRef& ref, const cluster::Levels& levels) {
-  if (ordering == Ordering::kLinearizable || (levels.writes_in_home && ordering != Ordering::kNone))
-    return node_.routing().CoordinatorOf(ref, levels);
-  const bool at_decider = ordering > Ordering::kMerges && !IsPlanted(Mutation::kWritesAtAnyOwner);
-  return at_decider ? node_.routing().CoordinatorOf(ref)
-                    : node_.routing().NearestOwnerOf(ref, !command.HasFlag(kReadOnly));
+  const cluster::Routing& routing = node_.routing();
+  if (ordering >= Ordering::kInHome || (levels.writes_in_home && ordering != Ordering::kNone))
+    return routing.TowardsHolderOf(ref, levels);
+  if (ordering > Ordering::kMerges) return routing.TowardsHolderOf(ref);
+  const bool only_reads = command.HasFlag(kReadOnly);
+  return only_reads && !levels.reads_any_owner() ? routing.ReaderOf(ref)
+                                                 : routing.NearestOwnerOf(ref, !only_reads);
 }
 
 // ---- beginning a call
@@ -184,11 +186,21 @@ Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origi
     results_.push_back({origin, ErrorReply(error)});
     return Begun::kOther;
   }
+  if (options.is_exact && !node_.peers().version().AllSpeak(cluster::kExactProtocol)) {
+    CallOptions sloppy = options;
+    sloppy.is_exact = false;
+    if (options.is_at_gateway && OrderingOf(command, args) != Ordering::kLinearizable)
+      coordinator_.CountSloppyInUpgrade();
+    return Send(coordinator, origin, command, args, sloppy, now, seen);
+  }
+  if (options.is_exact && options.is_at_gateway && options.levels.n > 1 &&
+      (command.HasFlag(kReadOnly) ? options.levels.r == 1 : command.ordering == Ordering::kMerges))
+    coordinator_.CountSloppyByWish();
   if (coordinator != cluster_.self) {
-    Forward(coordinator, origin, command, args, options, now);
+    Forward(coordinator, origin, command, args, options, now, seen);
     return command.HasFlag(kReadOnly) ? Begun::kOther : Begun::kUpdatesLater;
   }
-  if (!std::holds_alternative<ForPeer>(origin)) ++hops_.coordinated_here;
+  hops_.coordinated_here += options.is_at_gateway ? 1 : 0;
   return coordinator_.Begin(origin, command, args, options, seen, now);
 }
 
@@ -209,8 +221,9 @@ void Router::Forget(const cluster::SessionContext& session) {
 // ---- calls at other nodes
 
 void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command,
-                     Args args, const CallOptions& options, cluster::Time now) {
-  ++hops_.passed_on;
+                     Args args, const CallOptions& options, cluster::Time now,
+                     const cluster::SeenOfKeys* seen) {
+  hops_.passed_on += options.is_at_gateway ? 1 : 0;
   // The client's later writes may go to another node, so they have to wait for this read. A script
   // may also read keys that it has not declared.
   if (options.session != nullptr && command.HasFlag(kReadOnly)) {
@@ -221,18 +234,19 @@ void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Co
     for (const size_t index : key_indexes_)
       asking->partitions.set(cluster::PartitionOfKey(args[index]));
   }
-  if (MayHaveSecondAttempt(command, args, options.database, coordinator, node_, store_)) {
+  const bool is_relayed = std::holds_alternative<ForRelay>(origin);
+  if (!is_relayed &&
+      MayHaveSecondAttempt(command, args, options.database, coordinator, node_, store_)) {
     CallOptions stamped = options;
     stamped.stamp = store_.NextTime(now.unix_ms);
     return forwarder_.Forward(coordinator, origin, command, args, stamped, now.monotonic_us);
   }
-  const auto* const place = std::get_if<ReplyPlace>(&origin);
-  if (place == nullptr || !command.HasTrait(kLongReply))
-    return forwarder_.Forward(coordinator, origin, command, args, options, now.monotonic_us);
+  if (!command.HasTrait(kLongReply) || !(is_relayed || std::holds_alternative<ReplyPlace>(origin)))
+    return forwarder_.Forward(coordinator, origin, command, args, options, now.monotonic_us, seen);
   const auto sequence =
       forwarder_.SendUntracked(coordinator, command, args, options, now.monotonic_us);
   if (!sequence) return results_.push_back({origin, ErrorReply(kCoordinatorLost)});
-  long_receiver_.Await(*sequence, coordinator, *place, now.monotonic_us);
+  long_receiver_.Await(*sequence, coordinator, origin, now.monotonic_us);
 }
 
 void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now) {
@@ -241,48 +255,79 @@ void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, clus
     // gets the default summary, which means success.
     const bool is_short = whole->bytes.size() < kLongReplyPart;
     const ReplySummary summary = is_short ? message.summary : ReplySummary{};
-    return results_.push_back({whole->place, {std::move(whole->bytes), summary}});
+    return results_.push_back({whole->origin, {std::move(whole->bytes), summary}});
   }
   const ReplySummary summary = message.summary;
-  if (const auto origin = forwarder_.OnReply(from, message, summary, now.monotonic_us))
-    results_.push_back({*origin, {std::string(message.reply), summary}});
+  if (const auto origin = forwarder_.OnReply(from, message, summary, now.monotonic_us)) {
+    CallResult& result = results_.emplace_back(*origin, Reply{std::string(message.reply), summary});
+    if (std::holds_alternative<ForRelay>(*origin)) {
+      result.seen = std::make_unique<cluster::SeenOfKeys>(message.seen);
+      result.writes.assign(message.writes.begin(), message.writes.end());
+    }
+  }
   TakeLost(now);
 }
 
-// Handles the calls whose coordinator is lost: a read goes to the next owner, a plain SET may run
-// here, and other writes get their error reply. A lost or silent node is not chosen again, so a
-// read that no other owner answers finally runs at this node.
+// The fence of a first attempt is a read that only the holder answers, and that is never sloppy.
+void Router::Relay(const CoordinatedCall& call, cluster::Time now) {
+  const ForRelay origin{call.id};
+  CallOptions options = call.options;
+  if (IsSecondAttempt(call)) {
+    const auto majority = static_cast<uint8_t>(cluster::MajorityOf(options.levels.n));
+    const cluster::Levels levels{
+        .n = options.levels.n, .r = majority, .w = majority, .pr = majority, .pw = majority};
+    const std::array<std::string_view, 2> args = {"exists", call.request.keys[0].key};
+    Send(cluster_.self, origin, *FindCommand(args[0]), args,
+         {.database = options.database, .levels = levels}, now);
+    return;
+  }
+  options.follows = false;
+  options.is_alone_in_line = true;
+  options.relays += options.is_at_gateway ? 0 : 1;
+  hops_.coordinated_here -= options.is_at_gateway ? 1 : 0;
+  Send(call.relay_to, origin, *call.command, call.args, options, now, call.seen.get());
+  TakeLost(now);
+}
+
 void Router::TakeLost(cluster::Time now) {
-  for (auto& [call, reply] : forwarder_.TakeLost()) {
-    if (reply && call.options.stamp == cluster::Hlc{}) {
-      results_.push_back({call.origin, *std::move(reply)});
-      continue;
-    }
-    std::vector<std::string_view> args;
-    call.args.List(args);
-    if (reply) {
-      // With a `seen` that is not nullptr, the Coordinator treats the SET as a forwarded write. The
-      // SET then joins the line of its key, so that the SETs of a pipeline keep their order.
-      const cluster::SeenOfKeys nothing;
-      if (reply->summary.status == Status::kUncertain) {
-        call.options.lost_at = call.to;
-      } else {  // the first attempt has not run anywhere
-        store_.merger().awaited_versions().Forget(call.ref(),
-                                                  std::exchange(call.options.stamp, {}));
-      }
-      call.options.follows = true;
-      Send(cluster_.self, call.origin, *call.command, args, call.options, now, &nothing);
-      continue;
-    }
-    const cluster::NodeId next = node_.routing().NearestOwnerOf(call.ref());
+  for (Forwarder::Lost& lost : forwarder_.TakeLost()) TakeBack(lost, now);
+}
+
+// A call that no other node has run begins again here, where it waits for its way. So does a plain
+// SET as its second attempt. Any other write gets its error, and so does a call whose origin tries
+// again.
+void Router::TakeBack(Forwarder::Lost& lost, cluster::Time now) {
+  auto& [call, reply] = lost;
+  if (std::holds_alternative<ForRelay>(call.origin) && (reply || call.options.is_exact))
+    return results_.push_back(
+        {call.origin, reply ? *std::move(reply) : ErrorReply(kCoordinatorLost, Status::kRetry)});
+  std::vector<std::string_view> args;
+  call.args.List(args);
+  if (!reply) {
+    // A lost or silent node is not chosen again, so a sloppy read finally runs at this node.
+    const bool is_exact = call.options.is_exact && !call.options.levels.reads_any_owner();
+    const cluster::NodeId next = is_exact ? call.to : node_.routing().NearestOwnerOf(call.ref());
     Send(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
          now);
+    return;
   }
+  const bool has_stamp = call.options.stamp != cluster::Hlc{};
+  const bool may_have_run = reply->summary.status == Status::kUncertain;
+  if (!IsPlainWrite(OrderingOf(*call.command, args)) || (may_have_run && !has_stamp))
+    return results_.push_back({call.origin, *std::move(reply)});
+  if (has_stamp && !may_have_run)
+    store_.merger().awaited_versions().Forget(call.ref(), std::exchange(call.options.stamp, {}));
+  call.options.is_second_attempt = may_have_run;
+  // With a `seen` that is not nullptr, the Coordinator treats the write as a forwarded one. It then
+  // joins the line of its key, so that the writes of a pipeline keep their order.
+  const cluster::SeenOfKeys nothing;
+  call.options.follows = true;
+  Send(cluster_.self, call.origin, *call.command, args, call.options, now, &nothing);
 }
 
 void Router::LoseLongReplies(cluster::Time now, cluster::NodeId down) {
-  for (const ReplyPlace place : long_receiver_.TakeLost(now.monotonic_us, down))
-    results_.push_back({place, ErrorReply(kCoordinatorLost)});
+  for (const Origin& origin : long_receiver_.TakeLost(now.monotonic_us, down))
+    results_.push_back({origin, ErrorReply(kCoordinatorLost)});
 }
 
 // ---- links and time
@@ -294,14 +339,10 @@ void Router::PeerDown(cluster::NodeId peer, cluster::Time now) {
   TakeLost(now);
 }
 
-void Router::PeerGone(cluster::NodeId peer, cluster::Time now) {
-  forwarder_.PeerGone(peer, now.monotonic_us);
-  TakeLost(now);
-}
-
 void Router::Postpone(int64_t by_us) {
   forwarder_.Postpone(by_us);
   attempts_.Postpone(by_us);
+  coordinator_.Postpone(by_us);
 }
 
 void Router::OnTime(cluster::Time now) {

@@ -1,8 +1,8 @@
 // Takes a command to the node of its plan (call_plan.h): to this node's Coordinator, or through the
 // Forwarder to another node ("Dynamo", section 4.5: any node takes any request).
 //
-// If its coordinator is lost or silent, a read is sent to the next node. A write is not, because
-// the lost coordinator may have made the write already. The exception is a plain SET
+// If that node is lost or silent, a read begins again here. A write does only if it was not sent,
+// because the lost node may have made it already. The exception is a plain SET
 // (second_attempt.h). A decision that was refused is tried again.
 #pragma once
 
@@ -60,6 +60,8 @@ class Router {
   // As BeginKept, for a command whose keys may have other stored names by now.
   void BeginLater(const Origin& client, const Command& command, Args args,
                   const CallOptions& options, cluster::Time now);
+  // Sends what Coordinator::NextRelay has returned, unless it has to be split.
+  void Relay(const CoordinatedCall& call, cluster::Time now);
   // Span hands one of the attempts() over to the caller of TakeSpanning, which runs it as a
   // spanning block.
   void Span(uint64_t decision);
@@ -75,9 +77,6 @@ class Router {
 
   void On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now);
   void PeerDown(cluster::NodeId peer, cluster::Time now);
-  // Call when the process of a peer that is down is known to have ended. That peer can then no
-  // longer run any command that was forwarded to it.
-  void PeerGone(cluster::NodeId peer, cluster::Time now);
   // Extends the waits for replies by `by_us`. Call it when this node was too busy to read its links
   // for that long.
   void Postpone(int64_t by_us);
@@ -110,7 +109,8 @@ class Router {
   }
   std::string_view WhyNotSend(Args args) const;
   void Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
-               const CallOptions& options, cluster::Time now);
+               const CallOptions& options, cluster::Time now, const cluster::SeenOfKeys* seen);
+  void TakeBack(Forwarder::Lost& lost, cluster::Time now);
   void TakeLost(cluster::Time now);
   void LoseLongReplies(cluster::Time now, cluster::NodeId down);
 

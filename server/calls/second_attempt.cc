@@ -9,21 +9,16 @@
 namespace cartwheel::server {
 namespace {
 
-// Whether the first attempt may have been stored and then replaced. That is so if the record's
-// context names a write of the lost coordinator that this replica has not received itself. Also
-// returns true if the record cannot be read, or if a decision has last written the key.
-bool MayHaveBeenReplaced(const cluster::KeyRef& ref, cluster::NodeId coordinator,
-                         cluster::Node& node, cluster::Replica& store) {
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+// Whether the record's context names a write that this replica has not received itself, or the
+// record cannot be read.
+bool HasMissedWrite(const cluster::KeyRef& ref, cluster::Replica& store) {
   cluster::Loaded loaded;
   const auto record = store.LoadContainer(ref, loaded);
-  if (!record || (*record)->IsDecided()) return true;
-  const cluster::OwnerWord* const word =
-      node.repair().collector().LastWordOf(partition, coordinator);
-  const cluster::ReceivedDots received = store.vnodes().ReceivedWithTurn(partition);
+  if (!record || !store.Owns(ref)) return true;
+  const cluster::ReceivedDots received =
+      store.vnodes().ReceivedWithTurn(cluster::PartitionOfKey(ref.key));
   return std::ranges::any_of((*record)->context.intervals(), [&](const auto& each) {
-    return (word == nullptr || each.actor == word->actor) &&
-           !received.HasAll(each.actor, each.first, each.last);
+    return !received.HasAll(each.actor, each.first, each.last);
   });
 }
 
@@ -33,7 +28,8 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
                           cluster::NodeId coordinator, const cluster::Node& node,
                           const cluster::Replica& store) {
   if (!command.HasTrait(kOverwrites) || OrderingOf(command, args) != Ordering::kLikeKey ||
-      node.peers().latency().IsFar(coordinator))
+      node.peers().latency().IsFar(coordinator) ||
+      !node.peers().version().AllSpeak(cluster::kExactProtocol))
     return false;
   const size_t end = command.keys.last == 1 ? 2 : args.size();
   for (size_t key = 1; key < end; key += 2) {
@@ -42,57 +38,31 @@ bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database d
   return true;
 }
 
-CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Node& node, cluster::Replica& store) {
-  const bool has_come = HasFirstAttemptCome(call, store);
-  const bool is_unclear = std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
-    cluster::Loaded loaded;
-    return !store.Owns(ref) || !store.LoadContainer(ref, loaded) ||
-           (!has_come && MayHaveBeenReplaced(ref, call.options.lost_at, node, store));
-  });
-  return is_unclear ? call.Fail(ErrorReply(kWriteOfLostCoordinator)) : CallStage::kRun;
-}
-
-bool HasFirstAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
-  if (!IsSecondAttempt(call)) return false;
+CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Replica& store) {
   const cluster::KeyRef& ref = call.request.keys[0];
-  const auto dot = store.merger().awaited_versions().DotOf(ref, call.options.stamp);
-  if (!dot) return false;
-  cluster::Loaded loaded;
-  const auto record = store.LoadContainer(ref, loaded);
-  return (record && (*record)->context.Covers(*dot)) ||
-         store.vnodes().HasReceivedInTurn(call.PartitionOf(0), *dot);
+  cluster::AwaitedVersions& awaited = store.merger().awaited_versions();
+  const auto [dot, may_be_hidden] = awaited.FateOf(ref, call.options.stamp);
+  if (dot && store.vnodes().HasReceived(call.PartitionOf(0), *dot) &&
+      !IsPlanted(Mutation::kKeepsFirstAttempt)) {
+    if (call.options.writes != nullptr)
+      call.options.writes->Note({call.PartitionOf(0), dot->actor, dot->number, dot->number});
+    call.result.reply = OkReply();
+    return call.Finish(/*uncommitted=*/true);
+  }
+  if (may_be_hidden || HasMissedWrite(ref, store))
+    return call.Fail(ErrorReply(kWriteOfLostCoordinator));
+  awaited.Forget(ref, std::exchange(call.options.stamp, {}));
+  call.options.is_second_attempt = false;
+  return CallStage::kStart;
 }
 
 bool HasSecondAttemptCome(const CoordinatedCall& call, cluster::Replica& store) {
-  if (call.options.stamp == cluster::Hlc{} || IsSecondAttempt(call)) return false;
+  if (call.options.is_exact || call.options.stamp == cluster::Hlc{}) return false;
   return std::ranges::any_of(call.request.keys, [&](const cluster::KeyRef& ref) {
     cluster::Loaded loaded;
     const auto record = store.LoadContainer(ref, loaded);
     return record && (*record)->context.Covers(cluster::RetractionOf(call.options.stamp));
   });
-}
-
-void PassOnFirstAttempt(const CoordinatedCall& call, const cluster::KeyRef& ref,
-                        cluster::Replica& store, cluster::Effect& effect) {
-  cluster::Loaded loaded;
-  const auto record = store.LoadContainer(ref, loaded);
-  if (!record || !store.EncodeCopy(ref, {}, effect.copy)) return;
-  for (const cluster::Version& version : (*record)->versions) {
-    if (version.hlc == call.options.stamp) effect.dots.push_back(version.dot);
-  }
-}
-
-std::optional<cluster::Seen> SeenWithFirstAttempt(const CoordinatedCall& call,
-                                                  const cluster::KeyRef& ref,
-                                                  cluster::Replica& store) {
-  cluster::Loaded loaded;
-  const auto record = store.LoadContainer(ref, loaded);
-  if (!record || IsPlanted(Mutation::kKeepsFirstAttempt)) return std::nullopt;
-  cluster::Seen seen = cluster::SeenOf(**record);
-  cluster::Context retraction;
-  retraction.Append(cluster::RetractionOf(call.options.stamp));
-  seen.context.Join(retraction);
-  return seen;
 }
 
 void EndSecondAttempt(CoordinatedCall& call, cluster::Replica& store) {

@@ -5,39 +5,69 @@
 #include <utility>
 #include <variant>
 
+#include "server/calls/script_chain.h"
 #include "server/execute/block.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
 
+namespace {
+
+// How often a waiting call looks at its way, and how long it pauses after a relay or read has
+// failed.
+constexpr int64_t kAskAgainAfterUs = 2'000;
+
+// Whether the node that has forwarded the call finds it another way after a refusal. A plain write
+// of a pipeline must wait here instead, or a later write of its key might overtake it.
+bool MayBeRefused(const CoordinatedCall& call) {
+  return !call.options.is_at_gateway &&
+         (call.options.is_alone_in_line || !IsPlainWrite(call.ordering));
+}
+
+}  // namespace
+
 // ---- getting the term
 
-// A plain write of an open key becomes a decision too. It builds on the open decision, so it must
-// last only if that decision lasts.
-bool TermPhase::BeginDecision(CoordinatedCall& call, cluster::Time now) {
-  if (call.decision || call.ordering < Ordering::kAtCoordinator || call.request.keys.empty())
+bool TermPhase::IsOfOneTeam(const CoordinatedCall& call) const {
+  return std::ranges::all_of(
+      std::views::iota(size_t{1}, call.request.keys.size()), [&](size_t key) {
+        return node_.ring().teams().AreOfOne(call.PartitionOf(key), call.PartitionOf(0));
+      });
+}
+
+// A sloppy write of a decided string could undo a lock.
+bool TermPhase::NeedsTerm(const CoordinatedCall& call) {
+  if (call.request.keys.empty() || call.ordering == Ordering::kMerges || store_.is_alone() ||
+      !node_.in_cluster())
     return false;
-  if (call.ordering != Ordering::kLinearizable) {
-    const auto needs_term = [&](size_t key) {
-      const cluster::KeyRef& ref = call.request.keys[key];
-      const bool is_open = store_.open_keys().Has(ref);
-      if (!is_open && call.ordering != Ordering::kLikeKey) return false;
-      const cluster::Partition partition = call.PartitionOf(key);
-      return node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
-             (is_open || store_.IsDecided(ref, partition));
-    };
-    if (std::ranges::none_of(std::views::iota(size_t{0}, call.request.keys.size()), needs_term))
-      return false;
-  }
-  if (store_.is_alone() || !node_.in_cluster()) return false;
-  call.decision = CallTerm{.until_us = EndOfWait(now)};
+  if (call.ordering == Ordering::kLinearizable) return true;
+  if (call.ordering == Ordering::kNone)
+    return call.options.is_exact && !call.options.levels.reads_any_owner() && IsOfOneTeam(call);
+  const auto is_decided = [&](size_t key) {
+    return node_.ring().teams().AreOfOne(call.PartitionOf(key), call.PartitionOf(0)) &&
+           store_.IsDecided(call.request.keys[key], call.PartitionOf(key));
+  };
+  return call.options.is_exact ||
+         (call.ordering >= Ordering::kLikeKey &&
+          std::ranges::any_of(std::views::iota(size_t{0}, call.request.keys.size()), is_decided));
+}
+
+bool TermPhase::BeginWait(CoordinatedCall& call, cluster::Time now) {
+  if (call.under_term || !NeedsTerm(call)) return false;
+  call.under_term = CallTerm{.until_us = EndOfWait(call, now)};
   return true;
 }
 
-// The wait lasts two fifths of `dyn-deadline`. The call's read may take another half of the
-// deadline. After both, a little time is left to go on without a term.
-int64_t TermPhase::EndOfWait(cluster::Time now) const {
-  return now.monotonic_us + config_.dyn_deadline * 1000 * 2 / 5;
+bool TermPhase::IsSplitByTeam(const CoordinatedCall& call) const {
+  return call.only_reads() && call.command->gather != Gather::kNever && call.options.is_exact &&
+         !call.options.levels.reads_any_owner() && !IsOfOneTeam(call);
+}
+
+// The gateway of a decision tries again, so one attempt gets only a part of `dyn-deadline`.
+int64_t TermPhase::EndOfWait(const CoordinatedCall& call, cluster::Time now) const {
+  const int64_t deadline_us = config_.dyn_deadline * 1000;
+  return now.monotonic_us +
+         (call.ordering == Ordering::kLinearizable ? deadline_us * 2 / 5 : deadline_us);
 }
 
 bool TermPhase::MayDecideHere(const CoordinatedCall& call) const {
@@ -54,119 +84,209 @@ Lane TermPhase::LaneOf(const CoordinatedCall& call) const {
 
 CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   const cluster::Partition first = call.PartitionOf(0);
-  CallTerm& decision = *call.decision;
+  CallTerm& wait = *call.under_term;
   const cluster::Partition wanted =
-      decision.term == cluster::kNoTerm ? first : WithoutTerm(call).value_or(first);
+      wait.term == cluster::kNoTerm ? first : WithoutTerm(call).value_or(first);
   LeaveTerm(call);
   call.reads.failure.reset();
-  const bool is_plain = call.ordering != Ordering::kLinearizable;
-  if (!is_plain && !MayDecideHere(call)) {
-    const bool is_lost = node_.ring().former_home() == nullptr &&
-                         !std::holds_alternative<ForPeer>(call.result.origin);
-    return GoOnUndecided(call, is_lost ? kNoHome : kHomeMoves);
+  const bool is_decision = call.ordering == Ordering::kLinearizable;
+  if (call.ordering >= Ordering::kInHome && !MayDecideHere(call)) return OutsideHome(call, now);
+  // The keys are of several teams if the gateway's view of the owners differs from this node's.
+  if (is_decision && !IsOfOneTeam(call)) return call.Fail(ErrorReply(kNoDecider));
+  if (!node_.in_cluster()) return call.Fail(kTakenOut);
+  const bool pauses = call.refused_us != 0 && now.monotonic_us < call.refused_us + kAskAgainAfterUs;
+  if (pauses || (!waiting_.empty() && !asks_again_)) return Wait(call, now);
+  const cluster::Ways& ways = node_.ways(now);
+  const cluster::Way way = ways.To(first, now.monotonic_us);
+  if (!way.exists || (way.lacks_room && !is_decision)) return WithoutMajority(call, way, now);
+  if (!is_decision && IsPausedBlockInTheWay(call)) {
+    wait.until_us = EndOfWait(call, now);
+    return Wait(call, now);
   }
-  if (!ReachesMajority(call) || (is_plain && node_.is_full()))
-    return GoOnUndecided(call, kNoMajority);
-  // A decision is refused if this node does not own its first key, or if its keys are of several
-  // teams. That happens if the gateway's view of the owners differs from this node's.
-  const auto is_of_team = [&](size_t key) {
-    return node_.ring().teams().AreOfOne(call.PartitionOf(key), first);
-  };
-  const bool spans_teams =
-      !is_plain &&
-      !std::ranges::all_of(std::views::iota(size_t{1}, call.request.keys.size()), is_of_team);
-  if (!is_plain && (!store_.Owns(first) || spans_teams)) return call.Fail(ErrorReply(kNoDecider));
-  decision.term = node_.teams().Enter(wanted, call.id, decision.until_us, now);
-  return decision.term == cluster::kNoTerm ? CallStage::kAwaitsTerm : CallStage::kHasTerm;
+  wait.term = node_.teams().Enter(wanted);
+  if (wait.term != cluster::kNoTerm) return CallStage::kHasTerm;
+  const cluster::NodeId coordinator = node_.routing().CoordinatorOf(call.request.keys[0]);
+  const cluster::NodeId next = way.via == cluster::kNoNode ? coordinator : way.via;
+  // The gateways of release 0.4 choose the node that takes over. After a detour (ways.h), the owner
+  // that hears both candidates has chosen this one.
+  const bool takes_over = !node_.peers().version().AllSpeak(cluster::kExactProtocol) ||
+                          next == node_.self() ||
+                          (coordinator == node_.self() && call.options.is_alone_in_line &&
+                           ways.IsDirectAt(node_.self(), first));
+  if (!takes_over) return TowardsHolder(call, next, now);
+  if (!store_.Owns(first) && !IsPlainWrite(call.ordering)) return call.Fail(ErrorReply(kNoDecider));
+  node_.teams().AwaitTerm(wanted, now);
+  return Wait(call, now);
 }
 
-CallStage TermPhase::OnAdmitted(CoordinatedCall& call, cluster::Term term) {
-  storage::Check(call.stage == CallStage::kAwaitsTerm, "a term is given to a call that waits");
-  call.decision->term = term;
-  return term == cluster::kNoTerm ? GoOnUndecided(call, kNoDecider) : CallStage::kHasTerm;
+CallStage TermPhase::TowardsHolder(CoordinatedCall& call, cluster::NodeId next, cluster::Time now) {
+  if (IsPlanted(Mutation::kWritesAtAnyOwner) && IsPlainWrite(call.ordering)) {
+    call.under_term.reset();
+    call.ordering = Ordering::kMerges;
+    return CallStage::kStart;
+  }
+  if (call.copy != nullptr) return call.Fail(kCopyFailed);
+  if (call.options.relays == cluster::Forward::kMostRelays ||
+      FollowsInChain(*call.command, call.options))
+    return call.Fail(ErrorReply(kNoDecider));
+  if (node_.peers().health().IsDoubted(next) || now.monotonic_us >= call.options.until_us)
+    return Wait(call, now);
+  call.options.is_exact = true;
+  call.relay_to = next;
+  return CallStage::kIsRelayed;
+}
+
+// The gateway keeps a decision, and finds the home again. Another call waits for that here.
+CallStage TermPhase::OutsideHome(CoordinatedCall& call, cluster::Time now) {
+  const cluster::NodeId home =
+      node_.routing().CoordinatorOf(call.request.keys[0], call.options.levels);
+  const bool is_lost = node_.ring().former_home() == nullptr && call.options.is_at_gateway &&
+                       !node_.peers().latency().IsFar(home);
+  if (is_lost || config_.dyn_undecided) {
+    return BecomeSloppy(
+        call, kNoHome,
+        is_lost ? parts_.counts.sloppy_without_majority : parts_.counts.sloppy_by_wish);
+  }
+  if (call.ordering == Ordering::kLinearizable) return call.Fail(ErrorReply(kHomeMoves));
+  const bool is_far = node_.peers().latency().IsFar(home) && node_.ring().former_home() == nullptr;
+  return is_far ? TowardsHolder(call, home, now) : Wait(call, now);
+}
+
+CallStage TermPhase::WithoutMajority(CoordinatedCall& call, const cluster::Way& way,
+                                     cluster::Time now) {
+  if (call.copy != nullptr) return call.Fail(kCopyFailed);
+  CallCounts& counts = parts_.counts;
+  if (!call.options.is_exact)
+    return BecomeSloppy(call, kNoMajority, counts.sloppy_without_majority);
+  if (MayBeRefused(call)) return call.Fail(ErrorReply(kNoDecider));
+  if (!call.options.is_at_gateway)
+    return way.is_cut_off ? call.Fail(ErrorReply(kNoDecider)) : Wait(call, now);
+  if (way.is_cut_off) return BecomeSloppy(call, kNoMajority, counts.sloppy_without_majority);
+  const bool wishes = config_.dyn_undecided ||
+                      (call.options.levels.writes_any_node() && call.ordering != Ordering::kNone &&
+                       call.ordering < Ordering::kInHome);
+  return wishes ? BecomeSloppy(call, kNoMajority, counts.sloppy_by_wish) : Wait(call, now);
+}
+
+// Makes the call sloppy and counts that in `count`, or fails it with `refusal`. A call that is here
+// although it is sloppy already is a decision, or writes a decided string.
+CallStage TermPhase::BecomeSloppy(CoordinatedCall& call, const Failure& refusal, uint64_t& count) {
+  const bool was_exact = call.options.is_exact;
+  const bool needs_majority = !was_exact || call.ordering >= Ordering::kInHome;
+  const cluster::Levels& levels = call.options.levels;
+  const size_t majority = cluster::MajorityOf(node_.ring().OwnersOf(call.PartitionOf(0)).size());
+  // Without a term, two nodes could give different verdicts on a block, or both apply an intent.
+  const bool recovers = call.step != nullptr && call.step->branch.number == 0;
+  if ((needs_majority && !config_.dyn_undecided) || recovers ||
+      (levels.pr >= majority && levels.pw >= majority))
+    return call.Fail(ErrorReply(refusal));
+  call.under_term.reset();
+  call.options.is_exact = false;
+  if (was_exact) {
+    ++count;
+    const cluster::KeyRef& ref = call.request.keys[0];
+    call.relay_to = call.ordering == Ordering::kNone ? node_.routing().NearestOwnerOf(ref)
+                                                     : node_.routing().CoordinatorOf(ref);
+    if (call.relay_to != node_.self() && call.options.is_at_gateway) return CallStage::kIsRelayed;
+  }
+  if (needs_majority) {
+    ++parts_.counts.undecided_writes;
+    call.ordering = Ordering::kMerges;
+  }
+  return CallStage::kStart;
+}
+
+CallStage TermPhase::Wait(CoordinatedCall& call, cluster::Time now) {
+  if (now.monotonic_us >= call.options.until_us) {
+    ++parts_.counts.late_commands;
+    return call.Fail(ErrorReply(kTooLate));
+  }
+  if (now.monotonic_us >= call.under_term->until_us) return call.Fail(ErrorReply(kNoDecider));
+  waiting_.push_back(call.id);
+  return CallStage::kAwaitsTerm;
+}
+
+bool TermPhase::AskAgain(const std::function<void(CallId)>& ask, cluster::Time now) {
+  if (waiting_.empty()) return false;
+  next_us_ = now.monotonic_us + kAskAgainAfterUs;
+  const std::vector<CallId> asking = std::exchange(waiting_, {});
+  asks_again_ = true;
+  for (const CallId id : asking) ask(id);
+  asks_again_ = false;
+  return waiting_ != asking;
+}
+
+void TermPhase::Postpone(int64_t by_us) {
+  for (const auto& [id, call] : parts_.calls.all()) {
+    if (call->under_term) call->under_term->until_us += by_us;
+  }
 }
 
 CallStage TermPhase::OnHasTerm(CoordinatedCall& call, cluster::Time now) {
-  if (!HoldsTerm(call))
-    return now.monotonic_us < call.decision->until_us ? CallStage::kAskForTerm
-                                                      : GoOnUndecided(call, kNoDecider);
-  if (parts_.quiet.HoldsDecisions(now)) return parts_.quiet.Hold(call);
+  if (call.request.keys.size() > 1 && !HoldsTerm(call)) {
+    node_.teams().AwaitTerm(*WithoutTerm(call), now);
+    LeaveTerm(call);
+    return Wait(call, now);
+  }
+  if (call.copy != nullptr) return CallStage::kWriteSlice;
+  if (!call.only_reads() && parts_.quiet.HoldsDecisions(now)) return parts_.quiet.Hold(call);
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     if (!IsLogged(call, key) || !parts_.freshness.NeedsNoRead(call, key)) return CallStage::kRead;
   }
   if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
-  call.decision->has_read = false;
+  call.under_term->has_read = false;
   return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;
 }
 
 void TermPhase::LeaveTerm(CoordinatedCall& call) {
-  if (!call.decision || call.decision->term == cluster::kNoTerm) return;
-  node_.teams().Leave(call.PartitionOf(0), std::exchange(call.decision->term, cluster::kNoTerm));
-}
-
-// Handles a call that cannot have a term. A plain write starts again without a term, since it must
-// never depend on a majority. A decision fails with `failure`, unless `dyn-undecided` is set.
-CallStage TermPhase::GoOnUndecided(CoordinatedCall& call, const Failure& failure) {
-  // Without a term, two nodes could give different verdicts on a block, or both apply an intent.
-  const bool recovers = call.step != nullptr && call.step->branch.number == 0;
-  if (call.ordering == Ordering::kLinearizable && (!config_.dyn_undecided || recovers))
-    return call.Fail(ErrorReply(failure));
-  ++parts_.counts.undecided_writes;
-  LeaveTerm(call);
-  call.decision.reset();
-  call.ordering = Ordering::kMerges;
-  call.reads.failure.reset();
-  return CallStage::kStart;
+  if (!call.under_term || call.under_term->term == cluster::kNoTerm) return;
+  node_.teams().Leave(call.PartitionOf(0), std::exchange(call.under_term->term, cluster::kNoTerm));
 }
 
 // ---- whether the term still holds
 
 bool TermPhase::IsLogged(const CoordinatedCall& call, size_t key) const {
-  return call.decision &&
+  return call.under_term &&
          (key == 0 || node_.ring().teams().AreOfOne(call.PartitionOf(key), call.PartitionOf(0)));
 }
 
 bool TermPhase::IsOpenBeside(const CoordinatedCall& call, const cluster::KeyRef& ref) const {
   if (!store_.open_keys().Has(ref)) return false;
-  return !call.decision || node_.teams().IsOpenElsewhere(ref, call.PartitionOf(0));
+  return !call.under_term || node_.teams().IsOpenElsewhere(ref, call.PartitionOf(0));
 }
 
 std::optional<cluster::Partition> TermPhase::WithoutTerm(const CoordinatedCall& call) const {
-  for (size_t key = 0; call.decision && key < call.request.keys.size(); ++key) {
+  for (size_t key = 0; call.under_term && key < call.request.keys.size(); ++key) {
     const cluster::Partition partition = call.PartitionOf(key);
     if (node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
-        !node_.teams().Holds(partition, call.decision->term))
+        !node_.teams().Holds(partition, call.under_term->term))
       return partition;
   }
   return std::nullopt;
 }
 
-bool TermPhase::ReachesMajority(const CoordinatedCall& call) const {
-  return node_.teams().ReachesMajority(call.PartitionOf(0),
-                                       call.ordering != Ordering::kLinearizable);
-}
-
-std::optional<CallStage> TermPhase::CheckMajority(CoordinatedCall& call) {
+// A read of a majority fails before the gateway knows that it has none. So the call asks again.
+std::optional<CallStage> TermPhase::CheckMajority(CoordinatedCall& call, cluster::Time now) {
   if (!HoldsTerm(call)) return CallStage::kAskForTerm;
   const std::optional<cluster::ReadOutcome>& failure = call.reads.failure;
-  const bool is_clients_level =
-      failure && call.access == Access::kUpdate &&
-      std::cmp_greater(failure->needed, cluster::MajorityOf(call.options.levels.n));
-  if (!failure || is_clients_level) return std::nullopt;
-  return GoOnUndecided(call, kNoDecider);
+  if (!failure || std::cmp_greater(failure->needed, cluster::MajorityOf(call.options.levels.n)) ||
+      !IsOfOneTeam(call))
+    return std::nullopt;
+  LeaveTerm(call);
+  call.refused_us = now.monotonic_us;
+  return Wait(call, now);
 }
 
 std::optional<CallStage> TermPhase::CheckBeforeRun(CoordinatedCall& call, cluster::Time now) {
   const auto is_open = [&](const cluster::KeyRef& ref) { return IsOpenBeside(call, ref); };
   if (!store_.open_keys().empty() && std::ranges::any_of(call.request.keys, is_open))
-    return BeginDecision(call, now) ? CallStage::kAskForTerm
-                                    : parts_.quiet.Await(call, CallStage::kStart);
-  if (!call.decision) return std::nullopt;
-  if (const auto next = CheckMajority(call)) return next;
-  const bool is_plain = call.ordering != Ordering::kLinearizable;
-  const bool is_busy = IsPausedBlockInTheWay(call);
-  if (!is_plain && (is_busy || MayBeHeldStill(call, now))) return call.Fail(ErrorReply(kNoDecider));
-  if (is_busy || !ReachesMajority(call)) return GoOnUndecided(call, kNoMajority);
+    return parts_.quiet.Await(call, CallStage::kStart);
+  if (!call.under_term) return std::nullopt;
+  if (const auto next = CheckMajority(call, now)) return next;
+  if (call.ordering != Ordering::kLinearizable)
+    return IsPausedBlockInTheWay(call) ? std::optional(CallStage::kAskForTerm) : std::nullopt;
+  if (IsPausedBlockInTheWay(call) || MayBeHeldStill(call, now))
+    return call.Fail(ErrorReply(kNoDecider));
   ++parts_.counts.decisions;
   return std::nullopt;
 }
@@ -174,15 +294,16 @@ std::optional<CallStage> TermPhase::CheckBeforeRun(CoordinatedCall& call, cluste
 // Whether a paused script of the same team keeps the call from running. That script has read its
 // keys and is going to write them, and it may use any key of its team.
 bool TermPhase::IsPausedBlockInTheWay(const CoordinatedCall& call) const {
-  if (parts_.calls.running_block() == nullptr || IsBlock(*call.command)) return false;
+  if (parts_.calls.running_block() == nullptr || IsBlock(*call.command) || call.only_reads())
+    return false;
   const CoordinatedCall& paused = *parts_.calls.running_block();
-  return paused.decision &&
+  return paused.under_term &&
          node_.ring().teams().AreOfOne(paused.PartitionOf(0), call.PartitionOf(0));
 }
 
 bool TermPhase::MayBeHeldStill(const CoordinatedCall& call, cluster::Time now) {
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
-    if (IsLogged(call, key) && MayBeHeldStill(call.request.keys[key], call.decision->term, now))
+    if (IsLogged(call, key) && MayBeHeldStill(call.request.keys[key], call.under_term->term, now))
       return true;
   }
   return false;
@@ -205,30 +326,37 @@ bool TermPhase::MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, c
 cluster::Decision TermPhase::DrawDecision(const CoordinatedCall& call, size_t key) {
   // Only the home region gives numbers to decisions. A number from another region would end the
   // term of the home's coordinator, and would make that coordinator's decisions look older.
-  if (!IsLogged(call, key) || !node_.ring().is_home()) return {};
+  if (call.ordering < Ordering::kLikeKey || !IsLogged(call, key) || !node_.ring().is_home())
+    return {};
   const cluster::Partition partition = call.PartitionOf(key);
-  return {partition, store_.promises().Draw(partition, call.decision->term)};
+  if (call.ordering != Ordering::kLinearizable &&
+      !store_.IsDecided(call.request.keys[key], partition))
+    return {};
+  return {partition, store_.promises().Draw(partition, call.under_term->term)};
 }
 
 // ---- keys that a block has not declared
 
 bool TermPhase::MayUse(const CoordinatedCall& call, const cluster::KeyRef& ref, cluster::Time now) {
   if (IsOpenBeside(call, ref)) return false;
-  if (call.ordering != Ordering::kLinearizable || store_.is_alone())
-    return parts_.freshness.MayUseUnread(call, ref);
+  if (!call.under_term) {
+    return (call.ordering != Ordering::kLinearizable || store_.is_alone()) &&
+           parts_.freshness.MayUseUnread(call, ref, now);
+  }
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  return call.decision && node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
-         node_.teams().Holds(partition, call.decision->term) &&
-         parts_.freshness.MayUseUnread(call, ref) && !MayBeHeldStill(ref, call.decision->term, now);
+  return node_.ring().teams().AreOfOne(partition, call.PartitionOf(0)) &&
+         node_.teams().Holds(partition, call.under_term->term) &&
+         parts_.freshness.MayUseUnread(call, ref, now) &&
+         !MayBeHeldStill(ref, call.under_term->term, now);
 }
 
 bool TermPhase::MayUseAll(const CoordinatedCall& call) {
   if (store_.is_alone()) return true;
   const auto is_current = [&](cluster::Partition partition) {
-    return node_.teams().Holds(partition, call.decision->term) &&
+    return node_.teams().Holds(partition, call.under_term->term) &&
            node_.teams().IsCurrent(partition, {.n = call.options.levels.n, .r = 1});
   };
-  return call.decision && node_.routing().IsOneTeam() &&
+  return call.under_term && node_.routing().IsOneTeam() &&
          std::ranges::all_of(
              std::views::iota(cluster::Partition{0}, cluster::Partition{cluster::kPartitions}),
              is_current);

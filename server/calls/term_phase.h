@@ -1,11 +1,12 @@
-// Gets the term of its team for a call that is a decision (table/traits.h), and checks that the
-// term still holds when the call runs. A plain write that wants a term but cannot get one goes on
-// without a term.
+// Brings an exact call to the term of its team, and checks that the term still holds when the call
+// runs. If another node holds the term, the call is relayed. Without a way to a majority it waits,
+// and then becomes sloppy at its gateway, or is refused.
 //
-// A call's team is the team of its first key. The call reads and writes keys of other teams as a
-// plain write would, without a term.
+// A call's team is the team of its first key. The call reads and writes keys of other teams without
+// a term.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -35,31 +36,38 @@ class TermPhase {
   TermPhase(cluster::Node& node, cluster::Replica& store, const Config& config, const Parts& parts)
       : node_(node), store_(store), config_(config), parts_(parts) {}
 
-  // Makes the call a decision if it needs a term and is no decision yet. Returns true in that case,
-  // and the call's next stage is then kAskForTerm.
-  bool BeginDecision(CoordinatedCall& call, cluster::Time now);
+  // Returns true if the call needs a term and has not asked for one yet. Its next stage is then
+  // kAskForTerm. A read needs one only if it cannot be answered under a lease.
+  bool BeginWait(CoordinatedCall& call, cluster::Time now);
+  // Whether the call is an exact read of several teams that can be split into one for each.
+  bool IsSplitByTeam(const CoordinatedCall& call) const;
   Lane LaneOf(const CoordinatedCall& call) const;
   // Returns the time at which a call that begins to wait for a term now has to stop waiting.
-  int64_t EndOfWait(cluster::Time now) const;
+  int64_t EndOfWait(const CoordinatedCall& call, cluster::Time now) const;
 
   CallStage AskForTerm(CoordinatedCall& call, cluster::Time now);
-  CallStage OnAdmitted(CoordinatedCall& call, cluster::Term term);
+  // Calls `ask` for each call in the stage kAwaitsTerm, in their order. It has to move the call to
+  // kAskForTerm. Returns whether any call has stopped waiting.
+  bool AskAgain(const std::function<void(CallId)>& ask, cluster::Time now);
+  void Postpone(int64_t by_us);
+  int64_t NextDeadline() const { return waiting_.empty() ? INT64_MAX : next_us_; }
   CallStage OnHasTerm(CoordinatedCall& call, cluster::Time now);
   // Ends the call's use of its term, if it has one: when the call has run, or starts anew.
   void LeaveTerm(CoordinatedCall& call);
 
   // CheckMajority and CheckBeforeRun return nullopt if the call may go on, and otherwise its next
-  // stage. CheckMajority is for a decision whose reads are over. CheckBeforeRun is for any call
-  // that is about to run.
-  std::optional<CallStage> CheckMajority(CoordinatedCall& call);
+  // stage. CheckMajority is for a call under a term whose reads are over. CheckBeforeRun is for any
+  // call that is about to run.
+  std::optional<CallStage> CheckMajority(CoordinatedCall& call, cluster::Time now);
   std::optional<CallStage> CheckBeforeRun(CoordinatedCall& call, cluster::Time now);
 
   // Whether a write of the call's key with the index `key` goes into the log of the call's team.
-  // That is so if the call is a decision and the key belongs to that team.
+  // That is so if the call is under a term and the key belongs to that team.
   bool IsLogged(const CoordinatedCall& call, size_t key) const;
   // Whether the key is open, and the call cannot add its write to the log that has the open entry.
-  // That is so if the call is no decision, or if the entry is in the log of another team.
+  // That is so if the call has no term, or if the entry is in the log of another team.
   bool IsOpenBeside(const CoordinatedCall& call, const cluster::KeyRef& ref) const;
+  // Returns the number with which the write of the key marks a string as decided, or none.
   cluster::Decision DrawDecision(const CoordinatedCall& call, size_t key);
 
   // ---- keys that a block has not declared
@@ -69,7 +77,7 @@ class TermPhase {
   // Whether the block may use this replica's copies of all keys without a read, as KEYS does.
   bool MayUseAll(const CoordinatedCall& call);
   // Whether the call's term still holds for all its keys that belong to its team. Also returns true
-  // for a call that is no decision.
+  // for a call that needs no term.
   bool HoldsTerm(const CoordinatedCall& call) const { return !WithoutTerm(call); }
 
   void Trim() { loaded_.Trim(); }
@@ -79,9 +87,14 @@ class TermPhase {
   // Returns the partition of a key of the call that belongs to the call's team, but for which the
   // call's term does not hold. Returns nullopt if there is no such key.
   std::optional<cluster::Partition> WithoutTerm(const CoordinatedCall& call) const;
-  bool ReachesMajority(const CoordinatedCall& call) const;
+  bool NeedsTerm(const CoordinatedCall& call);
+  bool IsOfOneTeam(const CoordinatedCall& call) const;
+  CallStage OutsideHome(CoordinatedCall& call, cluster::Time now);
+  CallStage WithoutMajority(CoordinatedCall& call, const cluster::Way& way, cluster::Time now);
+  CallStage BecomeSloppy(CoordinatedCall& call, const Failure& refusal, uint64_t& count);
+  CallStage TowardsHolder(CoordinatedCall& call, cluster::NodeId next, cluster::Time now);
+  CallStage Wait(CoordinatedCall& call, cluster::Time now);
   bool IsPausedBlockInTheWay(const CoordinatedCall& call) const;
-  CallStage GoOnUndecided(CoordinatedCall& call, const Failure& failure);
   bool MayBeHeldStill(const CoordinatedCall& call, cluster::Time now);
   bool MayBeHeldStill(const cluster::KeyRef& ref, cluster::Term term, cluster::Time now);
 
@@ -89,6 +102,9 @@ class TermPhase {
   cluster::Replica& store_;
   const Config& config_;
   Parts parts_;
+  std::vector<CallId> waiting_;
+  bool asks_again_ = false;  // AskAgain is at work
+  int64_t next_us_ = 0;
   cluster::Loaded loaded_;  // scratch, reused
 };
 

@@ -21,7 +21,8 @@ std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, clust
   const bool is_late =
       now.monotonic_us >= call.options.until_us || HasSecondAttemptCome(call, store_);
   if (!is_late || IsPlanted(Mutation::kRunsLateCommands)) {
-    const auto next = parts_.holds.CheckBeforeRun(call, now);
+    const auto next = call.only_reads() ? parts_.holds.CheckBeforeRead(call, now)
+                                        : parts_.holds.CheckBeforeRun(call, now);
     return next ? next : parts_.terms.CheckBeforeRun(call, now);
   }
   // The call is too late. It must not run, since its gateway may have answered the client.
@@ -31,11 +32,12 @@ std::optional<CallStage> WritePhase::CheckBeforeRun(CoordinatedCall& call, clust
 
 CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   if (const auto next = CheckBeforeRun(call, now)) return *next;
-  if (HasFirstAttemptCome(call, store_)) return WriteFirstAttempt(call, now);
   const RunOptions options{.now = now,
                            .only_plans = true,
                            .may_slice = store_.pages().has_any() && !store_.is_alone(),
-                           .decision = parts_.terms.DrawDecision(call, 0),
+                           .decision = call.ordering == Ordering::kLinearizable
+                                           ? parts_.terms.DrawDecision(call, 0)
+                                           : cluster::Decision(),
                            .lane = parts_.terms.LaneOf(call)};
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
   Outcome outcome = executor_.Run(call.request, {}, options, reply);
@@ -46,27 +48,12 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
     if (changes[i].kind() != cluster::Change::Kind::kNone)
       plan.push_back({.key = i, .changes = changes.subspan(i, 1), .is_loaded = outcome.is_loaded});
   }
-  // The slices of a large collection's copy are plain writes, which must not build on an open
-  // entry. So the call waits until no key is open, and then starts again.
-  const auto is_open = [this](const cluster::KeyRef& ref) { return store_.open_keys().Has(ref); };
-  if (outcome.copy != nullptr && std::ranges::any_of(call.request.keys, is_open)) {
+  // The error may be that of a damaged page, which has cost this node its term.
+  if (outcome.summary.is_error() && !parts_.terms.HoldsTerm(call)) {
     call.result.reply = {};
-    return parts_.quiet.Await(call, CallStage::kStart);
+    return CallStage::kAskForTerm;
   }
-  if (std::exchange(call.skips_read, false)) {
-    if (plan.empty() && !MayAnswerUnchanged(call, outcome)) {
-      call.result.reply = {};
-      return CallStage::kRead;
-    }
-    ++parts_.counts.updates_without_read;
-    if (plan.empty() && IsLikeLocalRead(call, now)) {
-      parts_.freshness.NoteLocalRead(call, call.request.keys[0], *outcome.last_read);
-      executor_.Announce(std::move(outcome.notices));
-      return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
-    }
-    if (plan.empty())
-      return Write(call, {{.key = 0, .changes = {}}}, {}, std::move(outcome.notices), now);
-  }
+  if (ResetsCountSloppily(call, plan)) return call.Fail(ErrorReply(kNoMajority));
   if (outcome.is_unreadable) return call.Finish(false);
   if (outcome.wants_more_keys) return CallStage::kRead;
   call.copy = std::move(outcome.copy);
@@ -79,42 +66,56 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
     return CallStage::kRead;
   }
   parts_.queue.NoteHasRun(call);
-  if (call.copy != nullptr) {
-    parts_.terms.LeaveTerm(call);
-    call.decision.reset();
-    return CallStage::kWriteSlice;
-  }
+  if (call.copy != nullptr) return CallStage::kWriteSlice;
   call.has_changed_keys = !plan.empty();
+  AddExpiries(call, plan, now);
+  if (plan.empty() && IsLikeLocalRead(call, outcome, now)) {
+    executor_.Announce(std::move(outcome.notices));
+    return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
+  }
   AddProbe(call, plan);
   return Write(call, plan, options.decision, std::move(outcome.notices), now);
 }
 
-// Whether an update that skipped its read and changed nothing, such as SADD of an existing member,
-// may answer without a read. Its reply may depend on a write that only this node has so far. So the
-// stream of writes must be in use, where the reply can wait for a probe behind that write. After an
-// error the update reads after all: other owners may have an intact copy of a damaged record.
-bool WritePhase::MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const {
-  return !outcome.is_unreadable && !outcome.wants_more_keys && outcome.copy == nullptr &&
-         !outcome.summary.is_error() &&
-         node_.writes().Streams(call.PartitionOf(0), call.options.levels);
-}
-
-// Whether an update that has changed nothing needs no probe. The lease shows that this replica is
-// up to date, and the other owners have stored all that this node has written to the partition.
-bool WritePhase::IsLikeLocalRead(const CoordinatedCall& call, cluster::Time now) {
+// Whether an update that has changed nothing, such as SADD of a member that is there, needs no
+// probe: the holder has its lease, and no entry of the partition waits for its release.
+bool WritePhase::IsLikeLocalRead(CoordinatedCall& call, const Outcome& outcome, cluster::Time now) {
   const cluster::Partition partition = call.PartitionOf(0);
-  return call.has_one_key() && call.options.levels.regions == 1 &&
-         !node_.writes().MayHaveAnyOf(partition) &&
-         node_.leases().Allows(partition, call.options.levels, now.monotonic_us);
+  if (!call.under_term || !IsPlainWrite(call.ordering) || !call.has_one_key() ||
+      outcome.last_read == nullptr || node_.teams().UnreleasedIn(partition) ||
+      !node_.teams().are_leases_enabled() || !node_.teams().MayRead(partition, now.monotonic_us))
+    return false;
+  parts_.counts.updates_without_read += call.under_term->has_read ? 0 : 1;
+  parts_.freshness.NoteLocalRead(call, call.request.keys[0], *outcome.last_read, now);
+  return true;
 }
 
-CallStage WritePhase::WriteFirstAttempt(CoordinatedCall& call, cluster::Time now) {
-  parts_.queue.NoteHasRun(call);
-  call.result.reply = OkReply();
-  call.has_changed_keys = true;
-  Plan plan;
-  for (size_t key = 0; key < call.request.keys.size(); ++key) plan.push_back({key, {}});
-  return Write(call, plan, {}, {}, now);
+// An increment of an expired field begins its count anew. On the other side of a cut a client may
+// have renewed the field, and would lose its count.
+bool WritePhase::ResetsCountSloppily(const CoordinatedCall& call, const Plan& plan) const {
+  if (call.under_term || plan.empty() || !std::holds_alternative<HIncrByOp>(call.request.operation))
+    return false;
+  return !plan[0].changes[0].elements().reset.empty() && !config_.dyn_undecided &&
+         !store_.is_alone() && node_.peers().version().AllSpeak(cluster::kExactProtocol);
+}
+
+// Adds the removal of each key that the call has found expired. An owner with a slower clock would
+// otherwise show the key after this reply.
+void WritePhase::AddExpiries(const CoordinatedCall& call, Plan& plan, cluster::Time now) {
+  static const cluster::Change vanish = cluster::Change::Vanish();
+  const size_t keys = call.request.keys.size();
+  if (!call.under_term || plan.size() == keys || !node_.ring().is_home() || config_.dyn_read_only ||
+      parts_.holds.holds_all() || call.step != nullptr || !store_.reaper().is_active())
+    return;
+  boost::container::small_vector<bool, 16> is_done(keys, false);
+  for (const Planned& planned : plan) is_done[planned.key] = true;
+  for (size_t key = 0; key < keys; ++key) {
+    const cluster::KeyRef& ref = call.request.keys[key];
+    const auto is_same = [&](const Planned& each) { return call.request.keys[each.key] == ref; };
+    if (!is_done[key] && parts_.terms.IsLogged(call, key) && store_.IsDue(ref, now.unix_ms) &&
+        parts_.holds.IsFree(ref) && std::ranges::none_of(plan, is_same))
+      plan.push_back({.key = key, .changes = std::span(&vanish, 1), .is_expiry = true});
+  }
 }
 
 CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView::Changed> changes,
@@ -135,12 +136,17 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView:
     }
   }
   call.has_changed_keys = !plan.empty();
+  AddExpiries(call, plan, now);
   AddProbe(call, plan);
   return Write(call, plan, decision, std::move(notices), now);
 }
 
 CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
   if (call.copy->MustWait()) return CallStage::kParked;
+  if (!parts_.terms.HoldsTerm(call)) {
+    call.under_term->until_us = parts_.terms.EndOfWait(call, now);
+    return CallStage::kAskForTerm;
+  }
   const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
   Plan plan;
   for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
@@ -155,11 +161,12 @@ CallStage WritePhase::OnWritesDone(CoordinatedCall& call, bool uncommitted) {
                                                       : CallStage::kWriteSlice;
 }
 
-// Adds a probe to a decision that writes nothing to its team's log. Even such a reply is right only
-// if the term still holds and the open entries get chosen. The probe makes the reply wait for that.
+// Adds a probe to a call under a term that writes nothing to its team's log. Even such a reply is
+// right only if the term still holds and the open entries get chosen. The probe makes the reply
+// wait for that.
 void WritePhase::AddProbe(const CoordinatedCall& call, Plan& plan) {
-  if (!call.decision) return;
-  if (!call.decision->has_read) ++parts_.counts.updates_without_read;
+  if (!call.under_term) return;
+  if (!call.under_term->has_read && !call.only_reads()) ++parts_.counts.updates_without_read;
   const auto is_logged = [&](const Planned& each) { return parts_.terms.IsLogged(call, each.key); };
   if (std::ranges::none_of(plan, is_logged) && !IsPlanted(Mutation::kSaysNoAtOnce))
     plan.push_back({0, {}});
@@ -200,8 +207,14 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
   };
   if (std::ranges::any_of(plan, is_open)) return ErrorReply(kDeposed);
   for (const Planned& planned : plan) {
-    const auto begun = node_.BeginWrite(call.request.keys[planned.key], call.options.levels, now,
-                                        deletes, parts_.terms.IsLogged(call, planned.key));
+    using enum cluster::WriteWay;
+    const cluster::Levels& levels = call.options.levels;
+    const auto begun = node_.BeginWrite(
+        call.request.keys[planned.key],
+        planned.is_expiry ? cluster::Levels{.n = levels.n, .r = 1, .w = 1} : levels, now, deletes,
+        !parts_.terms.IsLogged(call, planned.key) ? kSloppy
+        : planned.changes.empty()                 ? kProbe
+                                                  : kEntry);
     if (begun) {
       ids.push_back(*begun);
       continue;
@@ -215,25 +228,30 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
 
 CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                               cluster::Decision decision, cluster::Time now) {
-  const bool has_stamp = call.options.stamp != cluster::Hlc{} && !IsSecondAttempt(call);
+  const bool has_stamp = call.options.stamp != cluster::Hlc{};
   cluster::WriteOptions options{
       .now_ms = now.unix_ms,
       .time = has_stamp ? call.options.stamp : store_.NextTime(now.unix_ms),
       .decision = decision};
   const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
                                      .writes_several = plan.size() > 1};
-  const bool takes_plain_deltas =
-      !block.writes_several || (!call.decision && GoesAsOne(call, plan));
+  for (size_t key = 0; key < call.request.keys.size(); ++key) {
+    if (parts_.terms.IsLogged(call, key))
+      node_.teams().Share(call.PartitionOf(key), call.request.keys[key], now);
+  }
   PendingWrites::Call* pending = nullptr;
   for (size_t i = 0; i < ids.size(); ++i) {
     const cluster::Partition partition = call.PartitionOf(plan[i].key);
     const bool is_logged = parts_.terms.IsLogged(call, plan[i].key);
-    const bool takes_delta = is_logged ? node_.teams().TakesDeltas(partition) : takes_plain_deltas;
+    const bool takes_delta =
+        is_logged ? node_.teams().TakesDeltas(partition) : !block.writes_several;
     options.may_be_in_place = takes_delta && plan[i].changes.size() == 1 && store_.Owns(partition);
-    options.rivals = node_.regions().RivalsOf(partition, call.options.levels.w);
+    const bool may_be_renewed = plan[i].is_expiry && !node_.regions().HearsAllWriters(partition, 1);
+    options.rivals = may_be_renewed ? cluster::Rivals::kUnheard
+                                    : node_.regions().RivalsOf(partition, call.options.levels.w);
     // Each partition numbers its own decisions. `decision` has the number for the partition of the
     // first key, so a key of another partition draws a new number.
-    const bool is_of_first = decision.number == 0 || partition == decision.partition;
+    const bool is_of_first = decision.number != 0 && partition == decision.partition;
     options.decision = is_of_first ? decision : parts_.terms.DrawDecision(call, plan[i].key);
     if (is_logged) {
       const cluster::OpenKeys::Capture capture = node_.teams().Capture(partition);
@@ -246,26 +264,21 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
       node_.writes().Abandon(ids[i]);
       continue;
     }
-    node_.writes().Written(ids[i], effect_, block, now);
+    is_logged ? node_.writes().Logged(ids[i], partition, call.request.keys[plan[i].key], effect_,
+                                      block, now)
+              : node_.writes().Written(ids[i], effect_, block, now);
     if (pending == nullptr) {
       pending = &parts_.pending.Add(call.options);
       pending->writes.reserve(ids.size() - i);
     }
+    // The client's next command may reach the home before this entry is released and copied there.
+    if (is_logged && !node_.ring().is_home() && call.options.session != nullptr)
+      NoteSeen(call.request.keys[plan[i].key], effect_.seen, call.options.session, true,
+               call.result);
     PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], partition, effect_);
   }
   if (pending != nullptr) return AwaitWrites(call, *pending);
   return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
-}
-
-// Whether the copies of a plain write of several keys go to the same owners in one message, and
-// each owner takes all of their deltas or none.
-bool WritePhase::GoesAsOne(const CoordinatedCall& call, const Plan& plan) const {
-  const auto goes_with_first = [&](const Planned& each) {
-    const cluster::Partition partition = call.PartitionOf(each.key);
-    return node_.ring().teams().AreOfOne(partition, call.PartitionOf(plan[0].key)) &&
-           node_.writes().Streams(partition, call.options.levels);
-  };
-  return std::ranges::all_of(plan, goes_with_first);
 }
 
 CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {
@@ -277,7 +290,7 @@ CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pe
     pending.goes_on = call.id;
     return CallStage::kAwaitsSlice;
   }
-  pending.is_decision = call.decision.has_value();
+  pending.has_term = call.under_term.has_value();
   return CallStage::kHasWritten;
 }
 
@@ -287,20 +300,20 @@ void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
   const cluster::KeyRef& ref = call.request.keys[planned.key];
   if (planned.changes.empty()) {
     effect_ = {};
-    if (!call.decision && IsSecondAttempt(call)) PassOnFirstAttempt(call, ref, store_, effect_);
     // The call may have skipped its read, so the client's session does not know yet which writes
     // the reply depends on. The probe's effect names these writes for the session.
-    if (!call.decision && store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
+    if (call.ordering != Ordering::kLinearizable &&
+        store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
       effect_.seen = cluster::SeenOf(loaded_.container());
     return;
   }
 
+  if (planned.is_expiry) return executor_.Expire(ref, options, effect_);
   if (IsBlock(*call.command) || call.copy != nullptr) {
     options.seen = planned.seen;
     return executor_.Write(ref, planned.changes, options, effect_);
   }
-  const auto seen = IsSecondAttempt(call) ? SeenWithFirstAttempt(call, ref, store_)
-                                          : SeenElsewhere(call, planned);
+  const auto seen = SeenElsewhere(call, planned);
   options.seen = seen ? &*seen : nullptr;
   options.is_loaded = planned.is_loaded;
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);

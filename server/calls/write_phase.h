@@ -46,8 +46,7 @@ class WritePhase {
   // `call.result`.
   CallStage WriteBlock(CoordinatedCall& call, std::span<const KeyView::Changed> changes,
                        Notices notices, cluster::Time now);
-  // Writes the next slice of the copy of a large collection. Each slice is a write with a quorum of
-  // its own.
+  // Writes the next slice of the copy of a large collection. Each slice is a write of its own.
   CallStage WriteSlice(CoordinatedCall& call, cluster::Time now);
   // Call when the call no longer waits for any write. Returns kWriteSlice if the call has another
   // slice to copy, and otherwise ends the call. `uncommitted` is passed to CoordinatedCall::Finish.
@@ -67,13 +66,14 @@ class WritePhase {
     std::span<const cluster::Change> changes;
     const cluster::Seen* seen = nullptr;  // the writes that an atomic block's changes replace
     bool is_loaded = false;               // a copy of Outcome::is_loaded (executor.h)
+    bool is_expiry = false;               // the command does not change the key, but finds it due
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
 
-  bool MayAnswerUnchanged(const CoordinatedCall& call, const Outcome& outcome) const;
-  bool IsLikeLocalRead(const CoordinatedCall& call, cluster::Time now);
-  CallStage WriteFirstAttempt(CoordinatedCall& call, cluster::Time now);
+  bool IsLikeLocalRead(CoordinatedCall& call, const Outcome& outcome, cluster::Time now);
+  bool ResetsCountSloppily(const CoordinatedCall& call, const Plan& plan) const;
+  void AddExpiries(const CoordinatedCall& call, Plan& plan, cluster::Time now);
   void AddProbe(const CoordinatedCall& call, Plan& plan);
   CallStage Write(CoordinatedCall& call, const Plan& plan, cluster::Decision decision,
                   Notices notices, cluster::Time now);
@@ -81,7 +81,6 @@ class WritePhase {
                                     cluster::Time now, RequestIds& ids);
   CallStage MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                     cluster::Decision decision, cluster::Time now);
-  bool GoesAsOne(const CoordinatedCall& call, const Plan& plan) const;
   void Make(CoordinatedCall& call, const Planned& planned, cluster::WriteOptions options);
   std::optional<cluster::Seen> SeenElsewhere(const CoordinatedCall& call, const Planned& planned);
   static CallStage AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending);

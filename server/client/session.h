@@ -174,7 +174,6 @@ class Session {
   // In a cluster.
   cluster::SessionContext seen;  // the versions that the client has seen of its recent keys
   UpdatingKeys updating;
-  ReplyId last_decision = kNoReply;  // the reply to the client's latest decision
   Survey survey = Survey::kBegins;
   SentAway sent_away;
 

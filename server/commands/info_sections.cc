@@ -376,18 +376,23 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   const cluster::NodeStatistics& of_node = node.statistics();
   text.Add("quorum_reads", of_node.reads);
   text.Add("quorum_writes", of_node.writes);
-  text.Add("writes_beside_stream", of_node.writes_beside_stream);
+  text.Add("writes_beside_stream", of_node.writes_with_quorum);
   const CallCounts& counts = calls.coordinator().counts();
   text.Add("lone_reads", counts.lone_reads);
   text.Add("asked_reads", counts.asked_reads);
-  text.Add("dirty_reads", calls.coordinator().dirty_reads().total());
+  text.Add("dirty_reads", calls.coordinator().dirty_reads().total() +
+                              calls.coordinator().unreleased_reads().total());
   text.Add("updates_without_read", counts.updates_without_read);
-  text.Add("passed_over", node.leases().passed_over());
+  text.Add("passed_over", of_node.passed_over);
   text.Add("one_coordinator", node.routing().IsOneTeam() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("spanning_blocks", calls.hops().spanning);
   text.Add("held_keys", calls.coordinator().holds().size());
   text.Add("block_records", calls.coordinator().holds().records());
+  text.Add("relayed_commands", counts.relayed);
+  text.Add("sloppy_without_majority", counts.sloppy_without_majority);
+  text.Add("sloppy_by_wish", counts.sloppy_by_wish);
+  text.Add("sloppy_in_upgrade", counts.sloppy_in_upgrade);
   text.Add("undecided_writes", counts.undecided_writes);
   text.Add("dropped_doubts", node.statistics().writes_taken_back);
   text.Add("take_overs", node.statistics().take_overs);

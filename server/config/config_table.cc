@@ -439,14 +439,14 @@ constexpr Option kOptions[] = {
      "at all linked nodes."},
     {"dyn-lone-reads", kCluster, kAnyTime, BoolField{&Config::dyn_lone_reads},
      "Local reads: an owner answers reads from its own copy while it has a lease from the other "
-     "owners. With no, every read asks R replicas, and writes wait for W copies only."},
+     "owners. With no, every read goes to the key's coordinator, and no write waits for a lease."},
     {"dyn-one-coordinator", kCluster, kAnyTime, BoolField{&Config::dyn_one_coordinator},
      "Scripts and transactions on keys with the same owners run at one node. With no, those on "
      "several slots "
      "run as spanning blocks, as most of them would in a larger cluster."},
     {"dyn-undecided", kCluster, kAnyTime, BoolField{&Config::dyn_undecided},
-     "SET NX, pops, transactions and scripts go on without a majority of the key's owners. Two "
-     "clients can then get the same lock or item. With no, the reply is NOREPLICAS."},
+     "All commands go on without a majority of the key's owners, and at once. Two clients can then "
+     "get the same lock or item. With no, those that do not merge get NOREPLICAS."},
     {"dyn-decide-locally", kCluster, kAnyTime, BoolField{&Config::dyn_decide_locally},
      "SET NX, pops, transactions and scripts are decided in the client's region, not in the home "
      "region. Clients in two regions can then get the same lock or item. In a cluster, CONFIG SET "

@@ -539,18 +539,22 @@ void Executor::TakeCollectionChanges() {
 
 // ---- writing
 
+void Executor::Expire(const cluster::KeyRef& ref, const cluster::WriteOptions& options,
+                      cluster::Effect& effect) {
+  const cluster::Change vanish = cluster::Change::Vanish();
+  Write(ref, std::span(&vanish, 1), options, effect);
+  statistics_.expired_keys += effect.dots.empty() ? 0 : 1;
+}
+
 void Executor::WritePlanned(const OperationRequest& request, size_t key,
                             cluster::WriteOptions options, cluster::Effect& effect,
                             resp::ReplyWriter& reply) {
   const cluster::KeyRef& ref = request.keys[key];
   const std::span<const cluster::Change> change(&changes_[key], 1);
   const cluster::Seen* const in_context = SeenBy(request.operation);
-  if (in_context == nullptr) {
-    Write(ref, change, options, effect);
-    if (std::holds_alternative<DeleteExpiredOp>(request.operation) && !effect.dots.empty())
-      ++statistics_.expired_keys;
-    return;
-  }
+  if (std::holds_alternative<DeleteExpiredOp>(request.operation))
+    return Expire(ref, options, effect);
+  if (in_context == nullptr) return Write(ref, change, options, effect);
   // The client's context names the siblings that this write replaces, so no conflict is logged.
   options.seen = in_context;
   replica_.Write(ref, change, options, loaded_, effect);

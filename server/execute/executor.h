@@ -124,6 +124,9 @@ class Executor {
   // Writes the changes of one key that an atomic block or a SlicedCopy has gathered.
   void Write(const cluster::KeyRef& ref, std::span<const cluster::Change> changes,
              const cluster::WriteOptions& options, cluster::Effect& effect);
+  // Removes a key that has expired, and counts it.
+  void Expire(const cluster::KeyRef& ref, const cluster::WriteOptions& options,
+              cluster::Effect& effect);
   // Like Write, for a node without peers, where the caller needs no Effect.
   void WriteAlone(const cluster::KeyRef& ref, const cluster::Change& change, int64_t now_ms);
   void WriteAlone(const KeyView& view, int64_t now_ms);

@@ -64,6 +64,9 @@ inline constexpr Failure kNoHome = {
 inline constexpr Failure kHomeMoves = {
     "NOREPLICAS this command is decided in the home region, which is moving; nothing was done",
     Status::kRetry};
+inline constexpr Failure kNotReleased = {
+    "CLUSTERDOWN this read has seen a write that is not known to be at a majority; try again",
+    Status::kRetry};
 inline constexpr std::string_view kDeposed =
     "NOREPLICAS the key's decider lost its majority while the command ran; nothing was done";
 inline constexpr std::string_view kNoOwner =

@@ -36,6 +36,7 @@ cluster::Peers::Options PeerOptions(int64_t rpc_timeout_us) {
   const int64_t intervals = (rpc_timeout_us + peers.ping_every_us - 1) / peers.ping_every_us;
   peers.silent_intervals = std::max(peers.silent_intervals, 1 + intervals);
   peers.accused_answers_within_us = std::max(peers.accused_answers_within_us, rpc_timeout_us);
+  peers.probed_answers_within_us = rpc_timeout_us;
   return peers;
 }
 

@@ -125,7 +125,7 @@ void UvPeerLink::OnConnected() {
 }
 
 void UvPeerLink::OnRefused() {
-  if (std::exchange(quick_dials_, 0) > 0) peers_.OnProcessGone(id_);
+  quick_dials_ = 0;
 }
 
 void UvPeerLink::OnBytes(std::string_view bytes) {

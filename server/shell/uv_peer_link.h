@@ -93,7 +93,7 @@ class UvPeerLink final : UvStream::Owner {
   UvStream* socket_ = nullptr;
   std::optional<cluster::OutgoingLink> link_;  // once connected
   bool was_up_ = false;                        // the peer, while connected
-  int quick_dials_ = 0;                        // left, to find out whether the process has ended
+  int quick_dials_ = 0;                        // left, unless the process turns out to have ended
   int64_t next_quick_dials_us_ = 0;
   std::string broken_;  // why it is to break; "": it is not
 };

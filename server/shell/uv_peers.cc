@@ -403,10 +403,6 @@ void UvPeers::OnIncomingLost(UvPeerIncoming& connection, cluster::NodeId id,
   Update(peer, reason);
 }
 
-void UvPeers::OnProcessGone(cluster::NodeId peer) {
-  loop_.server().parts().cluster_calls->PeerGone(peer, loop_.now());
-}
-
 void UvPeers::OnOutgoingSent(UvPeerLink& link) {
   loop_.server().PeerBacklog(link.id(), link.unsent_bytes());
 }

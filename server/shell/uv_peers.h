@@ -69,8 +69,6 @@ class UvPeers {
   void OnIncomingReady(cluster::NodeId peer);
   void OnOutgoingLost(UvPeerLink& link, bool was_established, const std::string& reason);
   void OnIncomingLost(UvPeerIncoming& connection, cluster::NodeId peer, const std::string& reason);
-  // Nothing listens any more where the peer was linked a moment ago.
-  void OnProcessGone(cluster::NodeId peer);
   void OnOutgoingSent(UvPeerLink& link);
   void OnHeard(cluster::NodeId peer);
   // Somebody who is no member asks; the answer to send, or why there is none.

@@ -359,12 +359,12 @@ inline constexpr Command kDynRows[] = {
      .acl = kAclSortedSet,
      .keys = OneKey(kKeyRw | kKeyAccess | kKeyUpdate),
      .parse = ParseDynZIncrBy,
-     .ordering = Ordering::kAtCoordinator,
+     .ordering = Ordering::kInHome,
      .group = "dynamo",
      .complexity = "O(log N), N being the number of members",
      .syntax = "key increment member",
      .summary = "Adds a number to a member's score and writes the sum, as an import does.",
-     .note = "It rounds as Redis does, but increments on both sides of a cut do not add up."},
+     .note = "It rounds as Redis does, and needs a majority."},
 };
 
 }  // namespace cartwheel::server

@@ -10,10 +10,11 @@ namespace cartwheel::server {
 // promises more than the one before it.
 enum class Ordering : uint8_t {
   kNone,           // the command writes no key
-  kMerges,         // any owner runs it: writes with a client's context
-  kAtCoordinator,  // the key's coordinator runs it, but needs no term: collections, increments
-  kLikeKey,        // the same, but under a term if the key was last written under one
-  kLinearizable,   // under a term, with a majority: conditional writes, pops, atomic blocks
+  kMerges,         // any owner runs it, beside the log: writes with a client's context
+  kAtCoordinator,  // an entry of the log, or sloppy without a majority: collections, increments
+  kLikeKey,        // the same, but never sloppy if a decision has last written the string
+  kInHome,         // an entry in the home region, and never sloppy: updates that do not merge
+  kLinearizable,   // the same, and it marks its strings as decided: conditions, pops, blocks
 };
 
 // How the replies for single keys are combined when a cluster splits a command by key.

@@ -87,7 +87,7 @@ def main():
     parser.add_argument("-n", type=int, default=5, help="repetitions (default 5)")
     parser.add_argument("--server", default=CARTWHEEL)
     options = parser.parse_args()
-    for number in (signal.SIGKILL, signal.SIGSTOP):
+    for number in (signal.SIGTERM, signal.SIGKILL, signal.SIGSTOP):
         runs = [fail_over(options.server, number) for _ in range(options.n)]
         for kind in REQUESTS:
             gap, slowest = (max(run[kind][i] for run in runs) for i in (0, 1))

@@ -105,7 +105,8 @@ void FormingWorld::ChooseArrivals(size_t at) {
     const uint64_t epoch = topology.epochs[move.partition];
     const auto was = node.arrives.find(move.partition);
     const bool same = was != node.arrives.end() && was->second.first == epoch;
-    const int64_t at_us = now_us_ + static_cast<int64_t>(random_.Below(arrives_within_us));
+    const uint64_t within_us = move.step == MoveStep::kSwitch ? 50'000 : arrives_within_us;
+    const int64_t at_us = now_us_ + static_cast<int64_t>(random_.Below(within_us));
     arrives[move.partition] = same ? was->second : std::pair(epoch, at_us);
   }
   node.arrives = std::move(arrives);

@@ -248,6 +248,9 @@ std::vector<Message> SampleMessages() {
                .behind = {NodeId{3}},
                .missing_receiver = {NodeId{4}},
                .without_vote = {0, 1023}},
+      Standing{.sequence = 1, .is_exact = true, .without_way = {7, 8}, .lost_for_us = 250'000},
+      RollCall{},
+      Forward{.arguments = {"incr", "k"}, .is_exact = true, .is_alone_in_line = true, .relays = 2},
       TellHorizons{{{3, {SomeReceived(), {}}}, {1023, {SomeReceived(), SomeReceived()}}}},
       Forward{
           .sequence = 3, .arguments = {"set", "k", "v"}, .follows = true, .stamp = Hlc::At(1000)},

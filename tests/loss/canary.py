@@ -8,7 +8,7 @@ from nemeses import Healthy, Wipe
 from systems import Cartwheel, RedisCluster
 
 # Not siblings: a client that has read the set just before the kill writes all of it again.
-MUST_LOSE = ("counter", "unique", "sadd", "hash", "zset", "queue", "script")
+MUST_LOSE = ("counter", "unique", "sadd", "hash", "zset", "queue", "script", "append", "session")
 
 
 def with_a_lost_one(run):
@@ -66,6 +66,10 @@ def planted(runs):
                 verdict.lost or verdict.phantoms or verdict.resurrected or verdict.doubled)
         if MODES[mode].removes or MODES[mode].repeats:
             yield from ((f"{mode}: {what}", seen) for what, seen in planted_in_items(mode, run))
+        if run.counts:
+            repeated = copy.deepcopy(run)
+            repeated.attempts[0].count = repeated.attempts[1].count
+            yield f"{mode}: a number given twice", judge.judge(repeated).doubled == 1
         before = judge.judge(run).lost
         yield f"{mode}: a lost element", judge.judge(with_a_lost_one(run)).lost == before + 1
         if mode != "get-set":

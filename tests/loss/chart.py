@@ -1,9 +1,10 @@
 """Draws the table of docs/loss.md: what was served during each nemesis, and what was lost."""
 
 NAMES = {"halves": "cut in two", "ring": "partial cuts", "isolated": "one cut off", "one-way": "one-way cut",
-         "links": "broken links", "in-turn": "cuts in turn", "kill": "killed", "pause": "frozen",
+         "links": "broken links", "gateway-links": "other links", "short-cuts": "short cuts",
+         "in-turn": "cuts in turn", "kill": "killed", "pause": "frozen",
          "storm": "all at once"}
-SERIES = [("Cartwheel: plain writes", 2, "#0b5cad"), ("Cartwheel: pops and scripts", 3, "#7db4e6"),
+SERIES = [("Cartwheel: plain writes", 2, "#0b5cad"), ("Cartwheel: pops, scripts, APPEND", 3, "#7db4e6"),
           ("Redis Cluster", 5, "#d9730d")]
 LEFT, STEP, BAR, BASE, FULL = 170, 78, 18, 200, 130
 
@@ -21,8 +22,8 @@ def svg(table):
              text(10, 22, "Writes served during a fault", 'font-weight="bold" font-size="14"'),
              text(10, 250, "Acknowledged writes lost", 'font-weight="bold" font-size="14"')]
     for i, (name, _, colour) in enumerate(SERIES):
-        parts += [f'<rect x="{LEFT + 200 * i}" y="36" width="12" height="12" fill="{colour}"/>',
-                  text(LEFT + 200 * i + 17, 47, name)]
+        parts += [f'<rect x="{LEFT + 230 * i}" y="36" width="12" height="12" fill="{colour}"/>',
+                  text(LEFT + 230 * i + 17, 47, name)]
     for percent in (0, 50, 100):
         y = BASE - FULL * percent // 100
         parts += [f'<path d="M{LEFT} {y}H{width - 10}" stroke="#ddd"/>',

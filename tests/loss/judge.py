@@ -13,12 +13,14 @@ class Attempt:
     outcome: str
     began: float
     ended: float
+    count: int | None = None  # that an increment has returned
 
 
 @dataclasses.dataclass
 class Run:
     """One system, mode and nemesis, once."""
     counts: bool
+    has_majority: bool = False  # every node has one throughout
     attempts: list = dataclasses.field(default_factory=list)
     removals: list = dataclasses.field(default_factory=list)  # attempts to remove an element
     probes: list = dataclasses.field(default_factory=list)   # (time, what all readers saw, None if not all could read)
@@ -66,6 +68,8 @@ def judge(run):
     if run.counts:
         lost = max(0, len(acknowledged) - min(run.readings))
         phantoms = max(0, max(run.readings) - len(acknowledged) - len(run.of(UNCERTAIN)))
+        if run.has_majority:
+            doubled = len(acknowledged) - len({attempt.count for attempt in acknowledged})
     else:
         anywhere = set.union(*run.readings)
         lost = max(0, len(run.missing()) - run.removed(UNCERTAIN).count(None))

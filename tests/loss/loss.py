@@ -5,7 +5,7 @@ Five nodes in network namespaces, five clients in namespaces of their own, each 
 adds. In the middle a nemesis; then the end is waited for and everything is read through each node. Beside Cartwheel,
 under the same nemesis at the same time, a Redis Cluster of three primaries and three replicas. Needs root.
 
-    make loss                                      two rounds of everything, about nine minutes, then the tables
+    make loss                                      two rounds of everything, about eleven minutes, then the tables
     make loss LOSS=--document                      the same, and the figures go into docs/loss.md
     make loss LOSS="--runs 10"                     ten rounds
     make loss LOSS="--modes siblings --nemeses halves,kill --systems cartwheel"
@@ -41,7 +41,7 @@ from systems import CLIENTS, NODE_TIMEOUT_MS, ROOT, SYSTEMS, Broken, Cartwheel, 
 
 PROBE_SECONDS = 0.5
 PROMISED = [mode for mode in Cartwheel.modes if mode != "get-set"]  # what Cartwheel may not lose
-DECIDING = ["queue", "script", "transfer"]
+DECIDING = ["queue", "script", "transfer", "append"]
 REMOVE_EVERY = 3  # of the writes of a client, so that its collection grows
 PAGE = os.path.join(ROOT, "docs", "loss.md")
 COLUMNS = """\
@@ -49,7 +49,7 @@ COLUMNS = """\
   one of the clients. Counters: acknowledged less the value, if positive. An error or time-out is no acknowledgement.
 - phantoms: there at the end, though the client was told that nothing was done; or half of a script.
 - resurrected: there at the end, though a client was told that it was removed or popped.
-- doubled: popped twice, or twice in a list at the end.
+- doubled: popped twice, or twice in a list at the end; a number that INCR gave twice while all nodes had a majority.
 - served: of the writes due between cut and heal, how many were acknowledged, on all sides together.
 - unavailable: between cut and heal, the gaps of more than {gap:g} s without an acknowledged write of a side's
   clients, added up: smaller side / larger side; of a ring the client that had the most.
@@ -63,8 +63,10 @@ class Episode:
 
     def __init__(self, system, nemesis, modes, options):
         self.system, self.nemesis, self.options = system, nemesis, options
-        self.modes = [MODES[name] for name in system.modes if name in modes]
-        self.runs = {mode.name: judge.Run(mode.counts, due=CLIENTS * options.rate) for mode in self.modes}
+        self.modes = [MODES[name] for name in system.modes if name in modes
+                      and (nemesis.leaves_majority or not MODES[name].needs_majority)]
+        self.runs = {mode.name: judge.Run(mode.counts, nemesis.leaves_majority, due=CLIENTS * options.rate)
+                     for mode in self.modes}
         self.readers = [system.reader(client) for client in range(CLIENTS)]
         self.clients = []
         self.loading = True
@@ -107,8 +109,9 @@ class Episode:
         element = number
         while self.loading:
             began = time.monotonic()
-            outcome = await mode.add(client, element)
-            run.attempts.append(judge.Attempt(number, element, outcome, began, time.monotonic()))
+            outcome, reply = await mode.add(client, element)
+            run.attempts.append(judge.Attempt(number, element, outcome, began, time.monotonic(),
+                                              reply if mode.counts else None))
             own += [element] if outcome == judge.ACKNOWLEDGED else []
             if mode.removes and own and element // CLIENTS % REMOVE_EVERY == REMOVE_EVERY - 1:
                 began = time.monotonic()
@@ -355,7 +358,7 @@ def short_table(sums, options):
     def served(found):
         return f"{sum(one.served for one in found) / sum(one.runs for one in found):.0%}" if found else ""
 
-    rows = [["nemesis", "Cartwheel lost", "served: plain writes", "pops and scripts", "Redis Cluster lost", "served"],
+    rows = [["nemesis", "Cartwheel lost", "served: plain writes", "pops, scripts, APPEND", "Redis Cluster lost", "served"],
             ["---"] * 6]
     for nemesis in options.nemeses:
         redis = of(RedisCluster.name, nemesis, PROMISED)

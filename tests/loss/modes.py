@@ -40,20 +40,20 @@ class Mode:
     one_by_one = False  # each element is a key
     removes = False     # it has remove()
     repeats = False     # an element can be there twice
+    needs_majority = False  # it is tried only under a nemesis that leaves every node one
 
     async def add(self, client, number):
-        """ACKNOWLEDGED, FAILED (certainly not applied) or UNCERTAIN."""
+        """(outcome, reply): ACKNOWLEDGED, FAILED (certainly not applied) or UNCERTAIN."""
         try:
             write = await self.prepare(client, number)
         except (Refused, Unknown):
-            return FAILED  # nothing was written yet
+            return FAILED, None  # nothing was written yet
         try:
-            await client.call(*write)
-            return ACKNOWLEDGED
+            return ACKNOWLEDGED, await client.call(*write)
         except Refused:
-            return FAILED
+            return FAILED, None
         except Unknown:
-            return UNCERTAIN
+            return UNCERTAIN, None
 
     async def prepare(self, client, number):
         """The key and the words of the write, after the reads that it takes."""
@@ -126,6 +126,43 @@ class Unique(Mode):
         numbers = sorted(numbers)
         values = await client.get_all([self.of(number) for number in numbers]) if numbers else []
         return set(itertools.compress(numbers, (value == b"%d" % number for value, number in zip(values, numbers))))
+
+
+class Session(Unique):
+    """SET of a key that expires soon, and its renewal by PEXPIRE. A removal is a PEXPIRE of a millisecond."""
+    name, removes, needs_majority = "session", True, True
+
+    @staticmethod
+    def of(number):
+        return f"{TAG}session:{number}"
+
+    async def prepare(self, client, number):
+        await client.call(self.of(number), "SET", self.of(number), number, "PX", 500)
+        return self.of(number), "PEXPIRE", self.of(number), 3_600_000
+
+    async def add(self, client, number):
+        outcome, reply = await super().add(client, number)
+        return FAILED if reply == 0 else outcome, reply
+
+    async def remove(self, client, own):
+        """(outcome, the element). With 0 the key was lost, which the last reading shows."""
+        try:
+            return ACKNOWLEDGED if await client.call(self.of(own), "PEXPIRE", self.of(own), 1) else FAILED, own
+        except Refused:
+            return FAILED, own
+        except Unknown:
+            return UNCERTAIN, own
+
+
+class Append(Mode):
+    """APPEND."""
+    name, key, repeats = "append", TAG + "append", True
+
+    async def prepare(self, client, number):
+        return self.key, "APPEND", self.key, f"{number} "
+
+    async def read(self, client, numbers):
+        return Items((await client.call(self.key, "GET", self.key) or b"").split())
 
 
 class Removing(Mode):
@@ -214,4 +251,4 @@ MODES = {mode.name: mode for mode in (
     Siblings(), SetType(), Counter(), Unique(), ReadModifyWrite(),
     Removing("hash", lambda item: ("HSET", item, 1), "HDEL", ("HKEYS",)),
     Removing("zset", lambda item: ("ZADD", item, item), "ZREM", ("ZRANGE", 0, -1)),
-    Queue(), Script(), Transfer())}
+    Queue(), Script(), Transfer(), Append(), Session())}

@@ -10,6 +10,7 @@ class Nemesis:
     """`sides`: the clients in groups, the smaller side first, each of which is asked how long it could not write."""
     name = ""
     does = ""
+    leaves_majority = False  # no node is without a majority of a key's owners for half a second
 
     def __init__(self, system, turn):
         self.system = system
@@ -44,6 +45,7 @@ class Nemesis:
 
 class Healthy(Nemesis):
     name, does = "none", "nothing happens"
+    leaves_majority = True
 
 
 class Halves(Nemesis):
@@ -90,6 +92,7 @@ class Ring(Nemesis):
 
 class Kill(Nemesis):
     name, does = "kill", "kill -9 of the node that serves the key; it is started again at the end"
+    leaves_majority = True
 
     async def inflict(self):
         self.system.kill(self.system.focus)
@@ -157,9 +160,40 @@ class InTurn(Changing):
 
 class Links(InTurn):
     name, does = "links", "each link between the nodes that hold the key breaks for two seconds; by turns one way only"
+    leaves_majority = True
 
     def cut(self, node, next_node):
         self.system.network.cut({(node, next_node)} | ({(next_node, node)} if self.turn % 2 == 0 else set()))
+
+
+class GatewayLinks(Links):
+    name, does = "gateway-links", "as links, between the node that serves the key and each node that does not hold it"
+
+    async def inflict(self):
+        holders = await self.system.holders_of_key()
+        self.lanes = [asyncio.create_task(self.cuts([n for n in self.system.node_numbers() if n not in holders]))]
+
+    def cut(self, node, _):
+        super().cut(self.system.focus, node)
+
+
+class ShortCuts(Changing):
+    name, does = "short-cuts", "the node that serves the key loses all other nodes for 0.4 s, every two seconds"
+    leaves_majority = True
+
+    async def inflict(self):
+        self.lanes = [asyncio.create_task(self.cuts())]
+
+    async def cuts(self):
+        system = self.system
+        others = [node for node in system.node_numbers() if node != system.focus]
+        while True:
+            try:
+                system.network.cut({pair for node in others for pair in ((system.focus, node), (node, system.focus))})
+                await asyncio.sleep(0.4)
+            finally:
+                system.network.heal()
+            await asyncio.sleep(1.6)
 
 
 class Storm(Changing):
@@ -195,5 +229,5 @@ class Storm(Changing):
                 system.restart(node) if kill else system.signal(node, signal.SIGCONT)
 
 
-NEMESES = {nemesis.name: nemesis
-           for nemesis in (Healthy, Halves, Ring, Isolated, OneWay, Links, InTurn, Kill, Pause, Storm)}
+NEMESES = {nemesis.name: nemesis for nemesis in (
+    Healthy, Halves, Ring, Isolated, OneWay, Links, GatewayLinks, ShortCuts, InTurn, Kill, Pause, Storm)}

@@ -163,7 +163,8 @@ class System:
 
 class Cartwheel(System):
     name, title = "cartwheel", "Cartwheel"
-    modes = ("siblings", "sadd", "hash", "zset", "queue", "script", "transfer", "counter", "unique", "get-set")
+    modes = ("siblings", "sadd", "hash", "zset", "queue", "script", "transfer", "append", "session",
+             "counter", "unique", "get-set")
     binary = os.path.join(ROOT, "build", "cartwheel-server")
 
     def __init__(self, directory, rng, options=()):
@@ -205,7 +206,7 @@ class Cartwheel(System):
         """What the nodes say of the keys, for whoever looks for the reason of a loss."""
         lines = []
         for node in self.node_numbers():
-            for words in [("DYN.KEYINFO", MODES[mode].key) for mode in self.modes if mode != "unique"] + [
+            for words in [("DYN.KEYINFO", MODES[mode].key) for mode in self.modes if not MODES[mode].one_by_one] + [
                     ("INFO", "dynamo"), ("CLUSTER", "VERIFY")]:
                 try:
                     reply = await self.ask(node, *words)

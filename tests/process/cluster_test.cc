@@ -171,6 +171,8 @@ TEST(Cluster, BothSidesOfACutTakeWritesAndAContextJoinsThemAgain) {
   }
 
   wires.Unplug(1);
+  ASSERT_TRUE(Eventually([&] { return clients[0].Call({"SET", "first", "1"}) == "OK"; }));
+  ASSERT_TRUE(Eventually([&] { return clients[1].Call({"SET", "first", "2"}) == "OK"; }));
   ASSERT_EQ(clients[0].Call({"SET", "k", "of the one"}), "OK");
   std::this_thread::sleep_for(std::chrono::milliseconds(20));  // so that it is the earlier one
   ASSERT_EQ(clients[1].Call({"SET", "k", "of the two"}), "OK");

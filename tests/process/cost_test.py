@@ -17,8 +17,10 @@ class Log(unittest.TestCase):
             return [node.info("log_bytes") for node in nodes]
 
         nodes[0]("HSET", "visits", "name", "ann")
-        for before, after in zip(count_each(1), count_each(2)):
-            self.assertLess((after - before) / len(fields), len("".join(fields)) / 3)
+        *followers, coordinator = sorted((after - before) / len(fields)
+                                         for before, after in zip(count_each(1), count_each(2)))
+        self.assertLess(max(followers), len("".join(fields)) / 3)
+        self.assertLess(coordinator, 2 * len("".join(fields)), "it logs the record once, as it was before")
 
 
 if __name__ == "__main__":

@@ -117,6 +117,8 @@ class ReadsBetweenWrites(unittest.TestCase):
         with repeating(*queues[2:]):
             for queue in queues[:2] * (30 // SLOWDOWN):
                 queue()
+        for node in nodes:
+            self.assertEqual(ask_all(node.connect(), [("RPUSH", "k", "job"), ("LPOP", "k")] * 10), [1, b"job"] * 10)
 
 
 if __name__ == "__main__":

@@ -102,11 +102,13 @@ TEST_F(Repair, WhatADiskLostSilentlyIsRestoredAndReported) {
   nodes_.Start(2);
   ASSERT_TRUE(nodes_.AwaitOneOf(3));
   ASSERT_TRUE(Eventually([&] { return Verify(1).contains("different: "); }, kPatience));
-  // What a quorum reads is shown, wherever, and reading takes nothing away.
-  for (const int node : {1, 2}) {
+  // Reading takes nothing away, also if the node with the loss is the coordinator.
+  for (const int node : {1, 3}) {
     Client client = nodes_.Connect(node);
-    for (size_t i = 0; i < kLost; i += 10)
-      ASSERT_EQ(client.Call({"DYN.QUORUM", "PR", "2", "GET", Name(i)}), "v") << i;
+    for (size_t i = 0; i < kLost; i += 10) {
+      client.Call({"DYN.QUORUM", "PR", "2", "GET", Name(i)});
+      ASSERT_EQ(client.Call({"DYN.QUORUM", "R", "1", "GET", Name(i)}), "v") << i;
+    }
   }
   for (const int node : {1, 2, 3}) {
     EXPECT_EQ(nodes_.Connect(node).Call({"CONFIG", "SET", "cluster-repair-interval", "5"}), "OK");

@@ -45,12 +45,12 @@ class Work(unittest.TestCase):
 
 
 class Kill(unittest.TestCase):
-    def test_a_write_at_a_killed_coordinator_does_not_wait_for_its_deadline(self):
+    def test_a_write_at_a_killed_coordinator_waits_only_for_its_window(self):
         lab = self.enterContext(Lab())
-        coordinator, gateway, _ = coordinator_first(lab.cluster(3, "--dyn-deadline", 200_000))
+        coordinator, gateway, _ = coordinator_first(lab.cluster(3, "--dyn-deadline", 20_000))
         coordinator.process.send_signal(signal.SIGSTOP)
         passed_on = gateway.info("passed_on")
-        connection = redis.Connection("127.0.0.1", gateway.port, socket_timeout=20)
+        connection = redis.Connection("127.0.0.1", gateway.port, socket_timeout=15)
         self.addCleanup(connection.disconnect)
         connection.send_command("INCR", "n")
         until(lambda: gateway.info("passed_on") > passed_on)

@@ -74,22 +74,6 @@ bool BothInCalm(const Evidence& evidence, const Operation& write, const Operatio
          evidence.Calm(read.invoked_us, read.returned_us);
 }
 
-// L2: the write has not waited for an owner, which was told so only after the read had begun. A
-// node that is no owner may have passed the read on to any owner.
-bool MayBeUnderRevokedLease(const Evidence& evidence, const Operation& write,
-                            const Operation& read) {
-  constexpr int64_t kLeaseUs = 250'000;
-  constexpr int64_t kLongestWayUs = 500'000;
-  return read.kind == Kind::kGet && read.invoked_us < write.returned_us + kLeaseUs &&
-         std::ranges::any_of(
-             evidence.revocations,
-             [&](const Revocation& told) {
-               return (told.node == read.node || !evidence.has_only_owners) &&
-                      read.invoked_us <= told.at_us &&
-                      told.at_us < write.returned_us + kLongestWayUs;
-             });
-}
-
 }  // namespace
 
 Violations CheckSessions(const Evidence& evidence) {
@@ -198,7 +182,6 @@ Violations CheckStrictReads(const Evidence& evidence) {
         });
         if (shown || MayBeDeleted(operations, *write, *read)) continue;
         if (MayHaveGivenWay(known_before, operations, *write)) continue;
-        if (MayBeUnderRevokedLease(evidence, *write, *read)) continue;
         violations.push_back(
             {"P8 a read shows what was acknowledged before it", key,
              Text(*read) + " was read after " + write->value + " had been acknowledged"});
@@ -226,7 +209,6 @@ Violations CheckExpiry(const Evidence& evidence) {
     const bool in_time = OverBefore(write, read.invoked_us) && read.returned_us < until_us;
     if (!in_time || !read.values.empty()) continue;
     if (!evidence.Calm(write.invoked_us, read.returned_us, true)) continue;
-    if (MayBeUnderRevokedLease(evidence, write, read)) continue;
     violations.push_back({"a key is there until it has expired", read.key,
                           "nothing was read, though " + write.value + " had time to live"});
   }

@@ -32,9 +32,16 @@ std::string ContentOf(const Version& version) {
          std::to_string(version.hlc.bits) + " value " + NameOf(version.value_dot);
 }
 
-Container Comparable(const OwnerRecord& replica) {
+Container Comparable(const OwnerRecord& replica, const OwnerRecord& other) {
   Container container = replica.container;
   container.own_contiguous = false;
+  cluster::Context forgotten;
+  for (const auto& [actor, first, last] : other.container.context.intervals()) {
+    if (!replica.received.HasAll(actor, first, last)) continue;
+    forgotten.Append({actor, first});
+    if (last > first) forgotten.Extend({actor, last});
+  }
+  container.context.Join(forgotten);
   return container;
 }
 
@@ -188,7 +195,7 @@ Violations CheckConvergence(const std::string& key, const std::vector<OwnerRecor
     }
     if (owner.is_paged || first.is_paged)
       return cluster::DigestOfLive(owner.container) != cluster::DigestOfLive(first.container);
-    return Comparable(owner) != Comparable(first);
+    return Comparable(owner, first) != Comparable(first, owner);
   });
   if (!differ) return {};
   return {{"P7 owners converge", key, DescribeOwners(owners)}};

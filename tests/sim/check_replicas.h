@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/record/owned_container.h"
+#include "cluster/record/received_dots.h"
 #include "tests/sim/events.h"
 #include "tests/sim/history.h"
 
@@ -75,10 +76,12 @@ struct OwnerRecord {
   bool damaged = false;
   bool is_paged = false;  // reads make only its items equal, not the contexts of its pages
   bool has_record = false;
-  cluster::Container container;  // its bytes live elsewhere
+  cluster::Container container;      // its bytes live elsewhere
+  cluster::ReceivedDots received{};  // of the key's partition
 };
 
-// P7: the owners hold the same. A forgotten deletion is the same as one that is remembered.
+// P7: the owners hold the same. A forgotten deletion is the same as one that is remembered, also if
+// the key was written again: a context need not name what its owner has received.
 Violations CheckConvergence(const std::string& key, const std::vector<OwnerRecord>& owners);
 
 // P24: what owners that have compared a key have live is the same; their contexts need not be.

@@ -348,22 +348,6 @@ TEST(CheckStrictReads, FindsAReadThatMissesAnAcknowledgedWrite) {
   EXPECT_EQ(CheckStrictReads(script.evidence).size(), 2u);
 }
 
-TEST(CheckStrictReads, ALeaseExcusesAReadOnlyUntilItsOwnerIsToldOrItEnds) {
-  Script script = OnOneNode();
-  script.Set("a");
-  const int64_t acknowledged_us = script.Set("b").returned_us;
-  Operation& read = script.Get("a");
-  const auto violations = [&](int64_t read_after_us, int64_t told_after_us, uint64_t told = 0) {
-    read.invoked_us = read.returned_us = acknowledged_us + read_after_us;
-    script.evidence.revocations = {{read.node + told, acknowledged_us + told_after_us}};
-    return CheckStrictReads(script.evidence).size();
-  };
-  EXPECT_EQ(violations(100'000, 150'000), 0U);
-  EXPECT_EQ(violations(100'000, 50'000), 1U);
-  EXPECT_EQ(violations(260'000, 300'000), 1U);
-  EXPECT_EQ(violations(100'000, 150'000, 1), 1U) << "another owner was told";
-}
-
 TEST(CheckStrictReads, AWriteUnderWayMayOrMayNotBeRead) {
   Script script = OnOneNode();
   script.Set("a");

@@ -49,7 +49,8 @@ Cluster::Cluster(const ClusterSetup& setup)
       tells_messages_(setup.tells_messages),
       workload_(random_.Next(), setup.contexts),
       ring_(Members(setup.nodes), cluster::RotatedTable(Members(setup.nodes), setup.levels.n)),
-      moves_(setup.moves) {
+      moves_(setup.moves),
+      upgrades_(setup.upgrades) {
   std::optional<cluster::Topology> topology;
   if (moves_) topology = setup.topology ? *setup.topology : FirstTopology(setup);
   for (Host host = 0; host < setup.nodes; ++host) {
@@ -282,6 +283,8 @@ void Cluster::InformNodes() {
       up->run = runs.own();
       up->known = runs.Of(NodeIdOf(node));
     }
+    if (up != nullptr && upgrades_ && std::min(nodes_[node]->life(), nodes_[up->peer]->life()) == 1)
+      up->protocol = cluster::kOldestProtocol;
     GiveToNode(node, std::move(input));
   }
 }
@@ -371,8 +374,6 @@ void Cluster::Observe(const Connection& connection, const cluster::Message& mess
     const bool has_values = !copy->delta || copy->delta->patch.empty();
     if (has_values) dots_.NoteMessage(copy->ref.key, copy->container, connection.dialler);
   }
-  const auto* const news = std::get_if<cluster::LeaseReply>(&message);
-  if (news != nullptr && news->passes_over) revocations_.push_back({connection.acceptor, now_us()});
   if (!tells_messages_) return;
   messages_.Note(now_us(), connection.dialler, connection.acceptor, message);
 }

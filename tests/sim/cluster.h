@@ -36,6 +36,7 @@ struct ClusterSetup {
   bool replays = false;         // messages between nodes come twice, late and out of order
   bool tells_messages = false;  // for the story; slow
   bool checks_feed = false;     // slow too
+  bool upgrades = false;        // each node's first process speaks only the previous protocol
 };
 
 class Cluster {
@@ -97,7 +98,6 @@ class Cluster {
   void Tell(const std::string& line);
   const std::vector<std::pair<int64_t, std::string>>& told() const { return told_; }
   const MessagesStory& messages() const { return messages_; }
-  const std::vector<Revocation>& revocations() const { return revocations_; }
 
  private:
   void Handle(const Arrival& event);
@@ -153,6 +153,7 @@ class Cluster {
   History history_;
   const cluster::Ring ring_;  // at the beginning
   const bool moves_;
+  const bool upgrades_;
   std::vector<std::unique_ptr<Node>> nodes_;
   std::vector<int64_t> started_us_;  // a node's each
   std::vector<Client> clients_;
@@ -172,7 +173,6 @@ class Cluster {
   Violations violations_;
   std::vector<std::pair<int64_t, std::string>> told_;
   MessagesStory messages_;
-  std::vector<Revocation> revocations_;
 };
 
 }  // namespace cartwheel::sim

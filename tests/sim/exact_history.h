@@ -1,6 +1,7 @@
 // What clients did with one key by plain reads and writes, and whether one server could have given
 // their replies. The first letter of the key says what it holds: `t` a text, `n` a number, `h` a
-// hash with one field, `l` a list. Each call's command must fit that letter.
+// hash with one field, `l` a list. Sloppy calls use two more: `s` a text that is only set and
+// deleted, and `c` a number that only grows. Each call's command must fit that letter.
 #pragma once
 
 #include <cstdint>
@@ -30,13 +31,15 @@ struct ExactCall {
 
   Kind kind = Kind::kRead;
   std::string value{};  // that it writes; of kExpire, the milliseconds
-  // In microseconds of the clock that all nodes have.
+  // In microseconds of the true time.
   int64_t invoked = 0;
   int64_t returned = INT64_MAX;
   // When the first write of its team was acknowledged that was sent after its reply.
   int64_t next_write_us = INT64_MAX;
   Outcome outcome = Outcome::kUnanswered;
   std::string reply{};  // empty for nil; a list is its elements, each with a comma behind it
+  // Its reply promises nothing, and it happens at any later time. A later SET may hide a SET.
+  bool is_sloppy = false;
 
   // `number` makes the call's value differ from that of any other call.
   static ExactCall Draw(const std::string& key, uint64_t number, bool may_expire, Random& random);
@@ -49,7 +52,8 @@ struct ExactCall {
 bool IsFull(const std::vector<ExactCall>& calls);
 
 // Returns the rule of exact_world.h that the history breaks, or nullopt. Its last call is a read
-// after all faults have healed.
-std::optional<Violation> CheckExact(const std::string& key, const std::vector<ExactCall>& calls);
+// after all faults have healed. No two clocks differ by more than `skew_us`.
+std::optional<Violation> CheckExact(const std::string& key, const std::vector<ExactCall>& calls,
+                                    int64_t skew_us = 0);
 
 }  // namespace cartwheel::sim

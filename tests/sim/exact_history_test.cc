@@ -12,6 +12,7 @@ struct Step {
   const char* value;
   const char* reply;
   bool overlaps = false;  // with the step before it
+  bool is_sloppy = false;
 };
 
 // Returns the number of the broken rule, or "". Each step has 100 ms.
@@ -20,7 +21,8 @@ std::string Verdict(const std::string& key, const std::vector<Step>& steps) {
   int64_t now_us = 0;
   for (const Step& step : steps) {
     now_us += step.overlaps ? 0 : 100'000;
-    ExactCall call{.kind = step.kind, .value = step.value, .invoked = now_us};
+    ExactCall call{
+        .kind = step.kind, .value = step.value, .invoked = now_us, .is_sloppy = step.is_sloppy};
     call.Answer(step.reply, now_us + 1000);
     for (ExactCall& earlier : calls) {
       if (call.kind != kRead && call.outcome == ExactCall::Outcome::kAcknowledged)
@@ -45,6 +47,13 @@ TEST(ExactHistory, AnAcknowledgedWriteLasts) {
   EXPECT_EQ(
       Verdict("l", {{kSet, "a", "1"}, {kSet, "b", "2"}, {kChange, "", "a"}, {kRead, "", "b,"}}),
       "");
+}
+
+TEST(ExactHistory, ASloppyWriteHappensOnceAndLater) {
+  const Step sloppy{kChange, "", "1", false, true};
+  EXPECT_EQ(Verdict("c", {sloppy, {kChange, "", "1"}, {kRead, "", "1"}, {kRead, "", "2"}}), "");
+  EXPECT_EQ(Verdict("c", {sloppy, {kChange, "", "1"}, {kRead, "", "1"}}), "E2");
+  EXPECT_EQ(Verdict("c", {sloppy, {kRead, "", "1"}, {kRead, "", ""}, {kRead, "", "1"}}), "E1");
 }
 
 TEST(ExactHistory, AKeyExpiresByItsLastExpiry) {

@@ -87,12 +87,6 @@ struct Interval {
   bool one_clock = false;  // what was wrong was the clock of one node, and nothing else
 };
 
-// An owner is told that its lease is revoked.
-struct Revocation {
-  uint64_t node = 0;
-  int64_t at_us = 0;
-};
-
 // What the owners of a key hold together when everything is healed.
 struct KeyEnd {
   std::vector<std::string> live;     // values of versions
@@ -110,8 +104,6 @@ struct Evidence {
   bool right_clocks = false;    // of all nodes, within the network's delay
   int64_t copies_lost_us = -1;  // last: with its disk, or what was not synced
   int64_t healed_us = kNever;   // from then on nothing is broken, and all hints are delivered
-  std::vector<Revocation> revocations{};
-  bool has_only_owners = true;  // every node owns every key
 
   // Whether an owner still has what the write stored.
   bool IsLive(const Operation& write) const {

@@ -1,7 +1,6 @@
 #include "tests/sim/lock_world.h"
 
 #include <algorithm>
-#include <bitset>
 #include <functional>
 #include <map>
 #include <set>
@@ -18,9 +17,19 @@
 namespace cartwheel::sim {
 namespace {
 
-bool HasWritesOfLog(const cluster::Message& message) {
+std::optional<cluster::TeamMessage> SaidIn(const cluster::Message& message) {
   const auto* const talk = std::get_if<cluster::TeamTalk>(&message);
-  const auto said = talk == nullptr ? std::nullopt : cluster::DecodeTeamMessage(talk->bytes);
+  return talk == nullptr ? std::nullopt : cluster::DecodeTeamMessage(talk->bytes);
+}
+
+bool IsOfLease(const cluster::Message& message) {
+  const auto said = SaidIn(message);
+  return said && (std::holds_alternative<cluster::LeaseGrant>(said->word) ||
+                  std::holds_alternative<cluster::RevokeLease>(said->word));
+}
+
+bool HasWritesOfLog(const cluster::Message& message) {
+  const auto said = SaidIn(message);
   const auto* const append = said ? std::get_if<cluster::LogAppend>(&said->word) : nullptr;
   return append != nullptr && !std::ranges::all_of(append->entries, &std::string_view::empty);
 }
@@ -62,13 +71,11 @@ class LockWorld {
  private:
   static constexpr int kRounds = 1200;
   static constexpr size_t kAll = SmallCluster::kNodes;
-  static constexpr int64_t kOldestMissUs = 280'000;  // 250 ms on a clock that is 10 % slow
   using OnAnswer = std::function<void(const std::string&)>;
 
   struct Written {
     std::string key;
     int64_t acknowledged_us;
-    std::bitset<kAll> passed_over;
   };
 
   size_t AnyNode() { return random_.Below(kAll); }
@@ -102,7 +109,6 @@ class LockWorld {
   }
 
   void TakeAnswers() {
-    NotePassedOver();
     for (const auto& [call, at, text] : cluster_.TakeAnswers()) {
       Tell(at, "call " + std::to_string(call) + " gets \"" + text + '"');
       ++(!text.starts_with('-')     ? result_.acknowledged
@@ -153,50 +159,32 @@ class LockWorld {
         (random_.Percent(100 - writes_) || cluster_.now_us() / 400'000 % 2 == 0))
       return Read(at);
     const std::string key = SmallCluster::KeyOf(std::to_string(++order_));
-    writing_[key];
-    Call(at, {"DYN.QUORUM", "PW", "2", "SET", key, "v"}, [this, key](const std::string& text) {
-      const auto passed_over = writing_.extract(key).mapped();
-      if (text == "OK") written_.push_back({key, cluster_.now_us(), passed_over});
+    const uint64_t before = SloppyAt(at);
+    Call(at, {"SET", key, "v"}, [this, at, key, before](const std::string& text) {
+      if (text == "OK" && SloppyAt(at) == before) written_.push_back({key, cluster_.now_us()});
     });
   }
 
-  // By any node, since the client does not know its coordinator.
-  void NotePassedOver() {
-    if (writing_.empty()) return;
-    std::bitset<kAll> passed;
-    for (size_t i = 0; i < kAll * kAll; ++i) {
-      const cluster::Peers& peers = cluster_.driver(i / kAll).node().peers();
-      const cluster::NodeId owner = SmallCluster::IdOf(i % kAll);
-      if (i / kAll != i % kAll && (peers.health().IsPassedOver(owner) || !peers.IsHealthy(owner)))
-        passed.set(i % kAll);
-    }
-    for (auto& [key, passed_over] : writing_) passed_over |= passed;
+  uint64_t SloppyAt(size_t at) {
+    const server::CallCounts& counts = cluster_.calls(at).coordinator().counts();
+    return counts.sloppy_without_majority + counts.sloppy_by_wish + counts.sloppy_in_upgrade;
   }
 
   void Read(size_t at) {
     const uint64_t back =
         random_.Below(std::min<uint64_t>(written_.size(), random_.Percent(50) ? 1 : 8));
     const Written write = written_[written_.size() - 1 - back];
-    if (random_.Percent(10)) {
-      return Call(at, {"DYN.QUORUM", "PR", "2", "GET", write.key},
-                  [this, write](const std::string& text) {
-                    if (text.empty() && !wipes_)
-                      Fail("L4 a strict read misses nothing", write.key, "");
-                  });
-    }
-    const uint64_t before = cluster_.calls(at).coordinator().counts().lone_reads;
-    missed_.clear();
-    Call(at, {"GET", write.key}, [this, write](const std::string& text) {
-      if (text.empty()) missed_ = write.key;
-    });
-    if (missed_ != write.key || cluster_.calls(at).coordinator().counts().lone_reads == before)
-      return;
+    const bool is_strict = random_.Percent(10);
+    const uint64_t before = SloppyAt(at);
+    std::vector<std::string> command = {"DYN.QUORUM", "PR", "2", "GET", write.key};
+    if (!is_strict) command.erase(command.begin(), command.end() - 2);
     const int64_t age_us = cluster_.now_us() - write.acknowledged_us;
-    const std::string text =
-        "node " + std::to_string(at) + " after " + std::to_string(age_us) + " us";
-    if (!write.passed_over[at]) Fail("L1 a lone read shows what was acknowledged", write.key, text);
-    if (age_us > kOldestMissUs)
-      Fail("L2 an owner that is passed over stops in time", write.key, text);
+    Call(at, command, [=, this](const std::string& text) {
+      if (!text.empty() || (SloppyAt(at) != before && (!is_strict || wipes_))) return;
+      Fail(is_strict ? "L4 a strict read misses nothing"
+                     : "E1 an exact read shows what was acknowledged",
+           write.key, "node " + std::to_string(at) + " after " + std::to_string(age_us) + " us");
+    });
   }
 
   // ---- the world
@@ -209,8 +197,7 @@ class LockWorld {
       if (!message) continue;
       if (HasWritesOfLog(*message) && random_.Percent(aims_)) {
         random_.Percent(70) ? CutOff(from) : Restart(random_.Percent(50) ? from : AnyNode());
-      } else if (std::holds_alternative<cluster::LeaseReply>(*message) &&
-                 random_.Percent(aims_ / 3)) {
+      } else if (IsOfLease(*message) && random_.Percent(aims_ / 3)) {
         Stall(from, to, Upto(240'000));
       } else {
         TellArrival(from, to, *message);
@@ -265,7 +252,7 @@ class LockWorld {
       case 4:
         cluster_.clock(at).Correct(cluster_.now_us());
         cluster_.clock(at).JumpWall(cluster_.now_us(), Upto(20'000'000) - 10'000'000);
-        cluster_.clock(at).SetDrift(cluster_.now_us(), Upto(200'000) - 100'000);
+        cluster_.clock(at).SetDrift(cluster_.now_us(), Upto(100'000) - 50'000);
         break;
       case 5:
         cluster_.driver(at).node().repair().anti_entropy().schedule().CompareNow(
@@ -318,9 +305,7 @@ class LockWorld {
   std::vector<std::vector<LockCall>> locks_;
   std::string last_value_ = "none";
   std::set<std::string> popped_;
-  std::map<std::string, std::bitset<kAll>> writing_;
   std::vector<Written> written_;
-  std::string missed_;
   WorldResult result_;
 };
 

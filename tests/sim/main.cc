@@ -15,7 +15,8 @@
 //   simulate --spanning ...          the same on keys of several teams
 //   simulate --tags ...              the same while tag rules change
 //   simulate --absence ...           owners that stay away, and are given up (absence_world.h)
-//   simulate --exact ...             plain reads and writes beside a majority (exact_world.h)
+//   simulate --exact ...             plain reads and writes, exact or counted (exact_world.h)
+//   simulate --upgrade ...           the first world or --order, beside the previous protocol
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
 //                                    --messages: the story has what nodes said about the key, too
@@ -170,6 +171,8 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       plan.world.faults = false;
     } else if (words[i] == "--feed") {
       plan.world.checks_feed = true;
+    } else if (words[i] == "--upgrade") {
+      plan.world.upgrades = true;
     } else if (words[i] == "--moves") {
       plan.world.moves = true;
     } else if (const auto world = worlds.find(words[i]); world != worlds.end()) {
@@ -206,7 +209,8 @@ int Main(const std::vector<std::string>& words) {
   Plan plan;
   if (!Parse(words, plan)) {
     std::cerr << "usage: simulate [--seeds N] [--first S] [--nodes N] [--steps N] [--jobs N] "
-                 "[--memory] [--no-faults] [--feed] [--moves | --small-moves | --birth | --items | "
+                 "[--memory] [--no-faults] [--feed] [--upgrade] [--moves | --small-moves | --birth "
+                 "| --items | "
                  "--pages | --locks | --model | --regions | --log | --order | --spanning | "
                  "--tags | --absence | --exact] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";

@@ -227,7 +227,7 @@ class World {
         replies.push_back(Note(callers[i], commands[i], callers[i].AwaitReply()));
       Wait(kLoneReadsEndUs);
       for (const Words& look : LooksAt(key)) replies.push_back(Call(callers[0], look));
-      Require(RunInSomeOrder(commands, replies), "S1 writes that race take effect in some order",
+      Require(RunInSomeOrder(commands, replies), "E1 writes that race take effect in some order",
               {"of", key});
     }
   }

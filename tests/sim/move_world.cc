@@ -333,6 +333,8 @@ class MoveWorld {
     if (runs(b)) machines_[b].node->PeerDown(IdOf(a), now());
   }
   void LinkUp(size_t a, size_t b) {
+    machines_[a].node->peers().version().Learn(IdOf(b), cluster::kNewestProtocol);
+    machines_[b].node->peers().version().Learn(IdOf(a), cluster::kNewestProtocol);
     machines_[a].node->PeerUp(IdOf(b), now());
     machines_[b].node->PeerUp(IdOf(a), now());
   }

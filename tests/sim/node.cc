@@ -5,6 +5,7 @@
 #include "cluster/replica/team_store.h"
 #include "cluster/wire/frame.h"
 #include "cluster/wire/message_codec.h"
+#include "server/calls/cluster_calls.h"
 #include "server/features/build_features.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
@@ -154,8 +155,7 @@ void Node::Handle(const Closed& input, server::Now /*now*/) {
 void Node::Handle(const PeerIsUp& input, server::Now now) {
   std::ignore = server_->parts().member.HearOfSelf(NodeIdOf(input.peer), {.run = input.known}, now);
   server_->parts().replica.incarnations().runs().Learn(NodeIdOf(input.peer), input.run);
-  server_->parts().member.node().peers().version().Learn(NodeIdOf(input.peer),
-                                                         cluster::kNewestProtocol);
+  server_->parts().member.node().peers().version().Learn(NodeIdOf(input.peer), input.protocol);
   server_->PeerUp(NodeIdOf(input.peer), now);
 }
 
@@ -286,6 +286,11 @@ void Node::EndProcess() {
   engine_.reset();
   clients_.clear();
   inputs_.clear();
+}
+
+uint64_t Node::sloppy_commands() const {
+  const server::CallCounts& counts = server_->parts().cluster_calls->coordinator().counts();
+  return counts.sloppy_without_majority + counts.sloppy_by_wish + counts.sloppy_in_upgrade;
 }
 
 uint64_t Node::hints() {

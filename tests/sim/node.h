@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/wire/protocol.h"
 #include "server/core/server.h"
 #include "server/peers/node_driver.h"
 #include "tests/sim/check_replicas.h"
@@ -53,8 +54,9 @@ class Node {
   };
   struct PeerIsUp {
     Host peer = 0;
-    cluster::Run run{};    // of the peer
-    cluster::Run known{};  // of this node, as the peer knows it
+    cluster::Run run{};                                     // of the peer
+    cluster::Run known{};                                   // of this node, as the peer knows it
+    cluster::Protocol protocol = cluster::kNewestProtocol;  // the newest that both speak
   };
   struct PeerIsDown {
     Host peer = 0;
@@ -143,10 +145,16 @@ class Node {
   bool rebuilds() const {
     return server_->parts().member.node().repair().RebuildingPartitions() > 0;
   }
+  bool has_all_votes() const {
+    return server_->parts().member.node().standings().HasVote(NodeIdOf(options_.host),
+                                                              cluster::PartitionSet().set());
+  }
   bool HasReportOf(cluster::NodeId owner, cluster::Partition partition) const {
     return server_->parts().member.node().repair().collector().LastWordOf(partition, owner) !=
            nullptr;
   }
+  // The commands of its clients that this process has counted as sloppy.
+  uint64_t sloppy_commands() const;
   // Hints that wait for somebody, and each of their writes.
   uint64_t hints();
   std::vector<OwedRegister::Debt> Owed();

@@ -181,7 +181,7 @@ OrderLedger::Command OrderLedger::NextOnPair(size_t round) {
             if (OutcomeOf(reply) != Outcome::kAcknowledged ||
                 reply.elements.at(0) == reply.elements.at(1))
               return;
-            violations_.push_back({"S1 MGET sees an MSET or a script whole", keys[0],
+            violations_.push_back({"E1 MGET sees an MSET or a script whole", keys[0],
                                    reply.elements[0].text + " and " + reply.elements[1].text});
           }};
 }

@@ -54,8 +54,9 @@ struct Shape {
   }
 };
 
-ClusterSetup SetupOf(const Shape& shape, Random& random) {
+ClusterSetup SetupOf(const Shape& shape, const WorldOptions& options, Random& random) {
   ClusterSetup setup;
+  setup.upgrades = options.upgrades;
   setup.seed = random.Next();
   setup.nodes = shape.nodes;
   setup.clients = 0;
@@ -496,7 +497,7 @@ class World {
                                   : '{' + std::to_string(options_.seed) + '}';
   const int64_t pause_us_ = random_.Percent(30) ? 100'000 : 400'000;  // of a client, at most
   OrderLedger ledger_{random_.Next(), prefix_, shape_.spans, shape_.copies};
-  Cluster cluster_{SetupOf(shape_, random_)};
+  Cluster cluster_{SetupOf(shape_, options_, random_)};
   std::vector<Worker> workers_{shape_.nodes};
   const bool exports_ = options_.seed % 3 == 0;
   std::optional<RdbClient> rdb_;

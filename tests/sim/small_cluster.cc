@@ -136,6 +136,7 @@ void SmallCluster::SetLinked(size_t a, size_t b, bool linked) {
   for (const auto& [at, peer] : {std::pair(a, b), std::pair(b, a)}) {
     wires_[at][peer] = {.linked = linked, .frames = {}};
     server::Server& server = *members_[at].server;
+    server.parts().member.node().peers().version().Learn(IdOf(peer), cluster::kNewestProtocol);
     linked ? server.PeerUp(IdOf(peer), NowAt(at)) : server.PeerDown(IdOf(peer), NowAt(at));
     EndTurn(at);
   }

@@ -84,6 +84,7 @@ World::World(const WorldOptions& options)
 ClusterSetup World::Setup() {
   ClusterSetup setup;
   setup.checks_feed = options_.checks_feed;
+  setup.upgrades = options_.upgrades;
   setup.seed = random_.Next();
   setup.nodes = options_.nodes;
   setup.takers = kTakers;
@@ -291,6 +292,8 @@ std::vector<OwnerRecord> World::OwnersOf(const std::string& key) {
       replica.damaged = !container;
       replica.is_paged = node.store().pages().Find({0, key}) != nullptr;
       if (container) replica.container = *container;
+      if (node.store().Owns(partition))
+        replica.received = node.store().vnodes().ReceivedWithTurn(partition);
     }
     replica.has_record = !replica.container.context.empty();
     replicas.push_back(std::move(replica));
@@ -328,9 +331,7 @@ Evidence World::Gather() {
                     .strict = levels_.r + levels_.w > levels_.n,
                     .right_clocks = right_clocks_ && !faults_.clocks_were_wrong(),
                     .copies_lost_us = faults_.copies_lost_us(),
-                    .healed_us = healed_us_,
-                    .revocations = cluster_.revocations(),
-                    .has_only_owners = options_.nodes <= levels_.n};
+                    .healed_us = healed_us_};
   // Until then a node may take for dead whom it has not met.
   evidence.faults.push_back({0, cluster_.formed_us()});
   for (Operation& operation : evidence.history) {

@@ -16,6 +16,7 @@ struct WorldOptions {
   bool in_memory = false;
   bool faults = true;
   bool moves = false;           // members and owners change
+  bool upgrades = false;        // see ClusterSetup
   bool rebuilds = false;        // see Faults::Options
   bool tells_messages = false;  // in the story, those about the key; slow
   bool checks_feed = false;     // after each turn of each node; slow

@@ -17,7 +17,8 @@ WORLDS = [
     "", "--nodes 1", "--nodes 3", "--md5", "--moves", "--feed --moves", "--small-moves", "--birth",
     "--items", "--pages", "--locks", "--log", "--regions", "--absence", "--model", "--model --nodes 3",
     "--order", "--order --nodes 3", "--order --nodes 7",
-    "--spanning", "--spanning --nodes 7", "--tags", "--tags --nodes 7", "--exact --no-faults",
+    "--spanning", "--spanning --nodes 7", "--tags", "--tags --nodes 7",
+    "--exact", "--exact --nodes 3", "--exact --nodes 7", "--exact --moves", "--upgrade", "--upgrade --order",
 ]
 TURN_SECONDS = 3
 

@@ -33,7 +33,11 @@ void Recovery::Beat() {
 bool Recovery::IsDue(const cluster::BlockRecords::Listed& record) const {
   constexpr uint32_t kBeatsForGateway = 3;
   const cluster::BlockRecordName& name = record.name;
-  if (record.beats < kBeatsForGateway || !replica_.Owns(name.ref)) return false;
+  // A gateway that has lost the answer to its commit looks for the outcome, after a take-over.
+  const bool is_outcome = name.kind == cluster::BlockRecordName::Kind::kOutcome;
+  if (record.beats < (is_outcome ? cluster::BlockRecords::kBeatsInDeadline : kBeatsForGateway) ||
+      !replica_.Owns(name.ref))
+    return false;
   const cluster::Ring& ring = member_.node().ring();
   const auto has_scope = [&name](const cluster::Ring::Region& region) {
     return cluster::ScopeOfRegion(region.name) == name.scope;

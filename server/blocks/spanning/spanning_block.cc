@@ -73,7 +73,8 @@ bool SpanningBlock::HasScript() const {
 Task<Reply> SpanningBlock::MakeAttempts() {
   const int64_t deadline_us = parts_.calls.deadline_us();
   const int64_t began_us = parts_.now.monotonic_us;
-  const bool is_plain = IsPlainWrite(OrderingOf(*request_.command, args_));
+  const Ordering ordering = OrderingOf(*request_.command, args_);
+  const bool is_plain = IsPlainWrite(ordering) && ordering != Ordering::kInHome;
   std::optional<int64_t> refused_at_us;
   for (int attempts = 1;; ++attempts) {
     Reply reply = co_await BeginAttempt();

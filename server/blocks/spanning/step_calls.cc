@@ -35,7 +35,7 @@ void StepCalls::Send(const BlockStep& step, const Origin& origin, CallOptions op
   for (const StoredKey& key : step.keys) args.emplace_back(key.second);
   args.emplace_back(step.body);
   options.database = step.keys.back().first;
-  calls_.router().BeginAt(routing().CoordinatorOf(RefOf(step.keys[0]), options.levels), origin,
+  calls_.router().BeginAt(routing().TowardsHolderOf(RefOf(step.keys[0]), options.levels), origin,
                           command, args, options, now_);
 }
 

@@ -27,6 +27,24 @@ void ClusterLog::Inspect(Now now) {
   next_us_ = now.monotonic_us + cluster::kSecondUs;
   LogCoordinator();
   LogGivenUp();
+  LogCutOff(now);
+}
+
+void ClusterLog::LogCutOff(Now now) {
+  const std::vector<cluster::TeamId> before =
+      std::exchange(cut_off_, member_.node().ways().CutOffTeams(now.monotonic_us));
+  for (const cluster::TeamId& team : cut_off_) {
+    if (std::ranges::binary_search(before, team)) continue;
+    std::string owners;
+    for (const cluster::NodeId owner : team)
+      owners += (owners.empty() ? "" : ", ") + NameInLog(member_, owner);
+    LogWarning(
+        fmt::format("this node reaches no majority of the owners {}: on their keys, commands are "
+                    "sloppy or refused",
+                    owners));
+  }
+  if (cut_off_.empty() && !before.empty())
+    LogNotice("this node reaches a majority of every key's owners again");
 }
 
 // Each node logs it, and only the coordinator's own line is an event.

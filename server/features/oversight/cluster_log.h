@@ -22,12 +22,14 @@ class ClusterLog final : public TurnPart {
  private:
   void LogCoordinator();
   void LogGivenUp();
+  void LogCutOff(Now now);
 
   const Member& member_;
   int64_t next_us_ = 0;
   cluster::NodeId coordinator_ = cluster::kNoNode;  // of all keys
   size_t coordinated_ = 0;                          // partitions, if there are several teams
   std::set<cluster::NodeId> given_up_;
+  std::vector<cluster::TeamId> cut_off_;
   uint64_t left_behind_ = 0;
   bool was_left_behind_ = false;  // at the last look
 };

@@ -87,8 +87,12 @@ bool ExportCutover::IsDrained(Now now) {
     stage_ = Stage::kAwaitingLeases;
     if (!has_leases && now.monotonic_us >= compares_us_) {
       compares_us_ = now.monotonic_us + kComparesAgainUs;
-      for (const cluster::Partition partition : member_.node().leases().Unconfirmed())
-        member_.node().repair().anti_entropy().schedule().CompareNow(partition, now.monotonic_us);
+      cluster::Node& node = member_.node();
+      for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+        if (node.ring().Owns(node.self(), partition) &&
+            !node.leases().Allows(partition, member_.default_levels(), now.monotonic_us))
+          node.repair().anti_entropy().schedule().CompareNow(partition, now.monotonic_us);
+      }
     }
     // Silent owners neither compare nor give a lease.
     const int64_t patience_us = SilentMembers(member_) > 0 ? 2'000'000 : kExportCutoverUs / 2;

@@ -5,7 +5,7 @@
 // 2. It sets dyn-read-only, whose reply comes when the peers have it. Their last writes, and their
 // news of these, have come over the same links before.
 // 3. It waits for the leases of this node's partitions, which show that no earlier write is missing
-// here (docs/terms-and-leases.md: L1). Where a lease does not come, a write is missing that no node
+// here (docs/terms-and-leases.md: E1). Where a lease does not come, a write is missing that no node
 // is going to send, so it has the owners compare those partitions.
 // 4. It waits until the replicas have acknowledged all keys that changed.
 // 5. It asks each replica whether commands have failed there.

@@ -349,6 +349,7 @@ TEST_F(MovingData, WhoNeverHeardThatItWasGivenUpIsBroughtAllAnewToo) {
 // ---- what is meant for other owners
 
 TEST_F(MovingData, WhoKnowsMoreRefusesAndTheRequestBeginsAgain) {
+  SilenceLogs();
   SetRing(State::kPrepare, {kB, kX, kY});
   const auto id = BeginWrite(kA, 1, "v1");
   ASSERT_TRUE(id.has_value());
@@ -365,6 +366,7 @@ TEST_F(MovingData, WhoKnowsMoreRefusesAndTheRequestBeginsAgain) {
 }
 
 TEST_F(MovingData, WhoKnowsLessKeepsWhatItIsAskedUntilItKnows) {
+  SilenceLogs();
   SetRing(State::kPrepare, {kA, kB});
   const auto id = BeginWrite(kA, 1, "v1");
   Settle();

@@ -84,6 +84,7 @@ class MovingNodes : public testing::Test {
     options.repair.fetcher = fetcher;
     options.repair.anti_entropy = anti_entropy;
     machine.node = std::make_unique<Node>(*machine.store, ring, options);
+    machine.node->peers().version().Assume(kNewestProtocol);
     for (size_t other = 0; other < kCount; ++other) {
       if (other == at || machines_[other].node == nullptr || IsCut(at, other)) continue;
       machine.node->PeerUp(IdOf(other), now());
@@ -163,6 +164,10 @@ class MovingNodes : public testing::Test {
     const std::string key = Key(number);
     return machines_[at].store->RecordBytes({0, key}) > 0;
   }
+  // From now on no log carries a write that was made beside it.
+  void SilenceLogs() {
+    passes_over = [](const Message& message) { return std::holds_alternative<TeamTalk>(message); };
+  }
   bool HasArrived() {
     return machines_[kB].node->repair().fetcher().Arrived() == std::vector{Moving()};
   }
@@ -202,12 +207,14 @@ class MovingNodes : public testing::Test {
   size_t messages_ = 0;
   // What nobody understands.
   std::function<bool(const Message&)> passes_over;
-  uint64_t round = 0;  // of moves, one after the other
-  size_t bytes = 0;    // that passed between nodes
+  std::function<void(size_t at)> after_input;  // is called before each commit
+  uint64_t round = 0;                          // of moves, one after the other
+  size_t bytes = 0;                            // that passed between nodes
   std::array<Machine, kCount> machines_;
 
   bool Turn(size_t at) {
     Machine& machine = machines_[at];
+    if (after_input) after_input(at);
     machine.node->BeforeCommit(now());
     const bool committed = machine.store->Commit().has_value();
     machine.node->Committed(committed, false, now());

@@ -26,16 +26,16 @@ class TeamOfThree : public MovingNodes {
 
 TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
   Write(kA, 1, "old");
-  ASSERT_NE(TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now()), kNoTerm);
+  ASSERT_NE(TeamsOf(kA).Enter(Moving()), kNoTerm);
   Machine& machine = machines_[kA];
   const std::string key = Key(1);
-  const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, /*is_logged=*/true);
+  const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, WriteWay::kEntry);
   ASSERT_TRUE(id.has_value());
   {
     const OpenKeys::Capture capture = TeamsOf(kA).Capture(Moving());
     machine.store->Write({0, key}, Change::Put("open", kNoExpiry), now().unix_ms);
   }
-  machine.node->writes().Written(*id, machine.store->effect, {}, now());
+  machine.node->writes().Logged(*id, Moving(), {0, key}, machine.store->effect, {}, now());
   passes_over = [](const Message&) { return true; };
   Settle();
   ASSERT_EQ(ValueAt(kA, 1), "open");
@@ -66,23 +66,22 @@ TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskMakesNoMajorityForATerm) {
 
 // A finishes a decision, so both others sound at once. Y has the answer of X from before.
 TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
-  const auto enter = [this](size_t at) {
-    return TeamsOf(at).Enter(Moving(), 1, now().monotonic_us + kSecondUs, now());
-  };
-  const Term first = enter(kA);
+  const Term first = TeamsOf(kA).Enter(Moving());
   for (const size_t at : {kY, kX}) {
-    ASSERT_EQ(enter(at), kNoTerm);
+    TeamsOf(at).AwaitTerm(Moving(), now());
     Settle();
   }
   TeamsOf(kA).Leave(Moving(), first);
+  Term term = kNoTerm;
+  after_input = [&](size_t at) {
+    if (at == kX && term == kNoTerm) term = TeamsOf(kX).Enter(Moving());
+  };
   Run(40'000);
-  const std::vector<Teams::Admitted> admitted = TeamsOf(kX).TakeAdmitted();
-  ASSERT_EQ(admitted.size(), 1U);
-  EXPECT_TRUE(TeamsOf(kX).Holds(Moving(), admitted[0].term));
+  EXPECT_TRUE(TeamsOf(kX).Holds(Moving(), term));
 }
 
 TEST_F(TeamOfThree, ACoordinatorMayFinishThoughAnOwnerThatStartsDoesNotReachItYet) {
-  const Term term = TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now());
+  const Term term = TeamsOf(kA).Enter(Moving());
   machines_[kX].node->peers().status().SetPhase(IdOf(kY), PeerPhase::kStarts);
   Cut(kA, kY);
   Run(80'000);
@@ -94,7 +93,7 @@ TEST_F(TeamOfThree, ACoordinatorMayFinishThoughAnOwnerThatStartsDoesNotReachItYe
 
 // Y is back and reaches A. The last that X has heard from A is that it misses Y.
 TEST_F(TeamOfThree, ACoordinatorMayFinishThoughItHasSaidThatItMissesAnOwner) {
-  const Term term = TeamsOf(kA).Enter(Moving(), 1, now().monotonic_us, now());
+  const Term term = TeamsOf(kA).Enter(Moving());
   machines_[kA].node->PeerDown(IdOf(kY), now());
   Run(80'000);
   EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));

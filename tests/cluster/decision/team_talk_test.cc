@@ -22,7 +22,13 @@ std::vector<TeamWord> SampleWords() {
           Sounded{1, 5, Sounded::Vote::kRebuilds},
           AskHoldings{5},
           Holdings{5, true, words},
-          HandOver{words}};
+          HandOver{words},
+          AskLease{5, 1000, {3, 1023}},
+          LeaseGrant{1000, true, true, 12, words},
+          RevokeLease{5},
+          LeaseEnded{5, 1000},
+          AskRelease{12},
+          ReleasedUpTo{12}};
 }
 
 std::string Encoded(const TeamWord& word) {
@@ -40,6 +46,15 @@ TEST(TeamTalk, EachWordComesWholeOrNotAtAll) {
     for (size_t size = 0; size < bytes.size(); ++size)
       EXPECT_FALSE(DecodeTeamMessage(bytes.substr(0, size))) << word.index();
   }
+}
+
+TEST(TeamTalk, APromiseNamesItsLeasesBehindWhatThePreviousReleaseReads) {
+  LogPromise promise{5, true, 4, 10, {""}};
+  const std::string without = Encoded(promise);
+  promise.leases = {{{kPeer, 280'000}}};
+  const std::string with = Encoded(promise);
+  EXPECT_TRUE(with.starts_with(without));
+  EXPECT_TRUE(DecodeTeamMessage(with) == (TeamMessage{kTeam, 9, promise}));
 }
 
 TEST(TeamTalk, PositionsThatNoLogHasAreIllFormed) {

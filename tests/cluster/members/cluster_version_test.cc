@@ -45,13 +45,23 @@ TEST(ClusterVersion, AHelloCountsOnceItsSenderIsAMember) {
   EXPECT_EQ(version.common(), kOldestProtocol);
 }
 
-TEST(ClusterVersion, AMemberThatJoinsAgainHasToSayItsProtocolAgain) {
+TEST(ClusterVersion, OnlyTheHelloOfAnOlderMemberClosesTheGateAgain) {
   ClusterVersion version;
   version.SetPeers(std::array{kA});
   version.Learn(kA, kNewestProtocol);
-  version.SetPeers({});
-  version.SetPeers(std::array{kA});
+  version.SetPeers(std::array{kA, kB});
+  EXPECT_EQ(version.common(), kNewestProtocol);
+  version.Learn(kB, kOldestProtocol);
   EXPECT_EQ(version.common(), kOldestProtocol);
+  version.Assume(kNewestProtocol);
+  EXPECT_EQ(version.common(), kOldestProtocol);
+}
+
+TEST(ClusterVersion, AMemberThatIsAbsentAfterARestartCountsAsBefore) {
+  ClusterVersion version;
+  version.SetPeers(std::array{kA, kB});
+  version.Assume(kNewestProtocol);
+  EXPECT_EQ(version.common(), kNewestProtocol);
 }
 
 }  // namespace

@@ -415,10 +415,10 @@ TEST_F(MembershipChanges, ASlowFetchHoldsOtherPartitionsBackForASecondOnly) {
   world_.arrives_within_us = 4 * kSecond;
   FormPlanned(4);
   AllHoldKeys();
-  Join();
+  const size_t late = Join();
   ASSERT_EQ(Commit(0), "");
   world_.RunFor(kSecond);
-  EXPECT_GT(std::ranges::count(TopologyAt(0).moves, MoveStep::kSwitch, &Move::step), 0);
+  EXPECT_GT(PartitionsOf(late), 0U);
 }
 
 TEST_F(MembershipChanges, MovesAreCancelledAndACommitGoesOnWithThem) {
@@ -460,8 +460,8 @@ TEST_F(MembershipChanges, NoCopyIsMissingBecauseMovesWereCancelled) {
 TEST_F(MembershipChanges, TroubleOfWhoIsToTakeThemEndsTheMoves) {
   world_.moves_at_once = 50;
   FormPlanned(4);
-  AllHoldKeys();
   const size_t late = Join();
+  AllHoldKeys();
   ASSERT_EQ(Commit(0), "");
   world_.SetTrouble(late, "its disk is full");
   world_.RunFor(2 * kSecond);
@@ -499,7 +499,8 @@ TEST_F(MembershipChanges, StepsOfFewPartitionsWaitForOthers) {
   ASSERT_TRUE(world_.RunUntilSettled(5, 600 * kSecond));
   const auto seconds = static_cast<uint64_t>((world_.now_us() - began_us) / kSecond);
   ASSERT_GT(seconds, 30);
-  EXPECT_LT(std::ranges::max(TopologyAt(0).epochs) - before, seconds + 10);
+  EXPECT_LT(std::ranges::max(TopologyAt(0).epochs) - before, 3 * seconds)
+      << "one step begins the switches of a second, and one or two end them";
 }
 
 TEST_F(MembershipChanges, AClusterAtRestIsIdle) {

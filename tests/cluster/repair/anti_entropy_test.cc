@@ -386,6 +386,7 @@ TEST_F(AntiEntropyTest, WhoLostAllHasNothingToBeToldOf) {
 
 // Nobody would ever send the one before the last again, and the floor would stay below it.
 TEST_F(AntiEntropyTest, WhatAComparisonHasSeenCountsAsReceived) {
+  SilenceLogs();
   Fill(20);
   WriteAtOneAlone(kA, 1, "once");
   WriteAtOneAlone(kA, 1, "twice");

@@ -197,6 +197,7 @@ TEST_F(SharedEvictionTest, WhatContextsTakeCountsAsGoneUnlessThereIsNoRoomAtAll)
 }
 
 TEST_F(SharedEvictionTest, AVersionOnItsWayIsGoneBeforeItComes) {
+  SilenceLogs();
   SetPolicy(EvictionPolicy::kAllKeysLru);
   Put(kA, "known");
   for (const std::string key : {"new", "known"}) {

@@ -150,15 +150,13 @@ TEST_F(Moves, OneTeamStaysOneTeamWhileANodeIsReplaced) {
   EXPECT_EQ(topology_.owners, target_);
 }
 
-TEST_F(Moves, FromSwitchToTheNewOwnersWhenItIsAdopted) {
+TEST_F(Moves, FromSwitchToTheNewOwnersWhenMajoritiesHaveAdoptedIt) {
   BeginWithOneMove(MoveStep::kSwitch);
   Arrive(kB, 5);
   Arrive(kC, 5);
-  for (const NodeId node : {kA, kD}) {
-    states_[node].epoch = 9;
-    EXPECT_FALSE(Next()) << static_cast<uint64_t>(node);
-    states_[node].epoch = 10;
-  }
+  states_[kA].epoch = states_[kD].epoch = states_[kB].epoch = 9;
+  EXPECT_FALSE(Next());
+  states_[kB].epoch = 10;
   ASSERT_TRUE(Go());
   EXPECT_THAT(topology_.moves, IsEmpty());
   EXPECT_THAT(RowOf(topology_.owners, 5), ElementsAre(kB, kC, kD));

@@ -60,12 +60,21 @@ TEST(MessageCodec, EveryKindHasASample) {
     EXPECT_TRUE(kinds.contains(kind)) << kind;
 }
 
+// Whether the sample has fields that are sent only when all members speak kExactProtocol.
+bool IsOfExactProtocol(const Message& message) {
+  const auto has_them = [](const auto& each) {
+    if constexpr (requires { each.is_exact; }) return each.is_exact;
+    return false;
+  };
+  return std::visit(has_them, message);
+}
+
 // Nodes of different releases have to agree on them. A new sample of an old kind changes the sum.
 TEST(MessageCodec, TheBytesOfTheKindsUpTo82NeverChange) {
   uint64_t sum = 0;
   for (const Message& message : SampleMessages()) {
     const std::string bytes = Encoded(message);
-    if (bytes.empty() || PeekFrame(bytes)->type > 82) continue;
+    if (bytes.empty() || PeekFrame(bytes)->type > 82 || IsOfExactProtocol(message)) continue;
     for (const char byte : bytes) sum = sum * 1'099'511'628'211 + static_cast<uint8_t>(byte);
   }
   EXPECT_EQ(sum, 12'000'587'490'128'845'696U);
@@ -125,7 +134,10 @@ Message WithoutItsEnd(Message message) {
     forward->stamp = {};
     forward->user.reset();
     forward->session.named.clear();
+    forward->is_exact = forward->is_alone_in_line = false;
+    forward->relays = 0;
   }
+  if (auto* const standing = std::get_if<Standing>(&message)) standing->is_exact = false;
   if (auto* const reply = std::get_if<ForwardReply>(&message)) reply->seen.named.clear();
   return message;
 }

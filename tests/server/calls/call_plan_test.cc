@@ -99,12 +99,9 @@ TEST(CallPlan, ACallThatMayMeetAPausedKeyIsKept) {
   EXPECT_EQ(PlanOf(kSet, with_rules).way, kAtNode);
 }
 
-TEST(CallPlan, AReadAtThisNodeMayTakeADetourOrJoinTheLog) {
+TEST(CallPlan, AReadAtThisNodeMayTakeADetour) {
   EXPECT_EQ(PlanOf(kGet, With(kHere, &KeyPlaces::with_index, kWithIndex)),
             (CallPlan{.way = kAtNode, .node = kWithIndex, .is_detour = true}));
-  const CallShape behind = With(kGet, &CallShape::history, CallHistory{.follows_decision = true});
-  EXPECT_EQ(PlanOf(behind, kHere), (CallPlan{kDecision, kSelf}));
-  EXPECT_EQ(PlanOf(behind, kTogether), (CallPlan{kAtNode, kOfFirstKey}));
 }
 
 TEST(CallPlan, ALaterAttemptGoesToTheDeciderUnlessItsKeysHaveParted) {

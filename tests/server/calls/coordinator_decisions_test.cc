@@ -32,32 +32,35 @@ class Decisions : public testing::Test {
   const size_t other_ = nodes_.NodesFor("k")[3];
 };
 
-TEST_F(Decisions, NeedAMajorityOfOwnersButPlainWritesDoNot) {
+TEST_F(Decisions, NeedAMajorityOfOwnersButWritesThatMergeDoNot) {
   EXPECT_EQ(nodes_.Run(other_, "SET k a NX"), "OK");
   nodes_.CutOff(second_);
   nodes_.CutOff(third_);
-  for (const char* command : {"SET k b XX", "SETNX k b", "GETSET k b", "GETDEL k", "SET k b GET",
-                              "MSETNX k b", "LPOP {k}l", "BLPOP {k}l 1", "SPOP {k}s",
-                              "ZPOPMIN {k}z", "EVAL return 1 k", "DYN.TOKEN k a"}) {
+  for (const char* command :
+       {"SET k b XX", "SETNX k b", "GETSET k b", "GETDEL k", "SET k b GET", "MSETNX k b",
+        "LPOP {k}l", "BLPOP {k}l 1", "SPOP {k}s", "ZPOPMIN {k}z", "EVAL return 1 k",
+        "DYN.TOKEN k a", "SET k plain", "DEL k", "APPEND {k}t x", "SETBIT {k}t 1 1",
+        "INCRBYFLOAT {k}f 1", "RENAME k {k}2", "DYN.QUORUM PR 2 PW 2 SET {k}t x"}) {
     EXPECT_THAT(nodes_.Run(other_, command), testing::StartsWith("(error) NOREPLICAS")) << command;
   }
   EXPECT_EQ(nodes_.Run(other_, "GET k"), "\"a\"");
-  EXPECT_EQ(nodes_.Run(other_, "SET k plain"), "OK");
+  const uint64_t sloppy = CountAt(other_, &CallCounts::sloppy_without_majority);
+  EXPECT_EQ(nodes_.Run(other_, "SET {k}t plain"), "OK");
+  EXPECT_EQ(nodes_.Run(other_, "INCR {k}n"), "(integer) 1");
+  EXPECT_EQ(CountAt(other_, &CallCounts::sloppy_without_majority), sloppy + 2);
+  for (const size_t node : {first_, other_}) nodes_.Run(node, "CONFIG SET dyn-undecided yes");
+  EXPECT_EQ(nodes_.Run(other_, "APPEND {k}t x"), "(integer) 6");
   EXPECT_EQ(nodes_.Run(other_, "DEL k"), "(integer) 1");
-  nodes_.Run(first_, "CONFIG SET dyn-undecided yes");
   EXPECT_EQ(nodes_.Run(other_, "SET k b NX"), "OK");
-  EXPECT_EQ(CountAt(first_, &CallCounts::undecided_writes), 3U);
+  EXPECT_EQ(CountAt(first_, &CallCounts::undecided_writes), 2U);
   EXPECT_THAT(nodes_.Run(other_, "DYN.TOKEN k b"), testing::StartsWith("(error) NOREPLICAS"));
 }
 
-TEST_F(Decisions, APlainWriteOfALockGoesToTheDecider) {
-  nodes_.Run(third_, "SET k plain");
-  EXPECT_EQ(CountAt(first_, &CallCounts::decisions), 0U);
-  for (const char* command : {"SET k a XX", "PEXPIRE k 9000", "SET k b"})
-    nodes_.Run(third_, command);
-  EXPECT_EQ(CountAt(first_, &CallCounts::decisions), 3U);
-  nodes_.Run(third_, "DEL other k");  // each step of a spanning block counts
-  EXPECT_GT(CountAt(first_, &CallCounts::decisions), 3U);
+TEST_F(Decisions, APlainWriteOfALockGivesItALargerToken) {
+  nodes_.Run(third_, "SET k a NX");
+  const int64_t token = nodes_.Ask(third_, "client", "DYN.TOKEN k a").integer;
+  for (const char* command : {"PEXPIRE k 9000", "SET k b"}) nodes_.Run(third_, command);
+  EXPECT_GT(nodes_.Ask(third_, "client", "DYN.TOKEN k b").integer, token);
 }
 
 TEST_F(Decisions, AnUnacknowledgedOneDoesNotOutliveALaterTerm) {

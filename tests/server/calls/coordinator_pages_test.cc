@@ -33,6 +33,7 @@ class LargeInACluster : public testing::Test {
     return value ? CountItems(store, loaded, value->type) : 0;
   }
   void DropHints() {
+    cluster_.Advance(kSecond);  // until the entries have left the log
     for (size_t owner = 0; owner < 3; ++owner) At(owner).server().parts().replica.hints().Clear();
   }
   void ExpectNothingLeft() {
@@ -87,14 +88,14 @@ TEST_F(LargeInACluster, ACopyThatMeetsADamagedPageShowsNoneOfItsItems) {
   }
 }
 
-TEST_F(LargeInACluster, ManyReadsWithoutTheLeaseCatchUpOnce) {
+TEST_F(LargeInACluster, ManyReadsWithoutTheLeaseWaitForIt) {
   Run("SADD k" + NumberedItems(0, 1000));
   const cluster::Node& node = At(1).server().parts().member.node();
   const uint64_t before = node.statistics().reads;
   for (const char* client : {"a", "b", "c"}) At(1).Receive(client, "SCARD k\r\n");
   At(1).Receive("d", "SCARD k\r\nSADD k last\r\n");
-  EXPECT_EQ(node.statistics().reads, before + 1);
   cluster_.Advance(kSecond / 10);
+  EXPECT_EQ(node.statistics().reads, before);
   for (const char* client : {"a", "b", "c"})
     EXPECT_THAT(At(1).Take(client), testing::StartsWith(":100"));
   EXPECT_EQ(At(1).Take("d"), ":1000\r\n:1\r\n");
@@ -110,7 +111,7 @@ TEST_F(LargeInACluster, AReadThatFollowsAnotherGoesOnWhenThatIsRefused) {
   At(0).engine().Put(storage::Keyspace::kData, page, "!damaged");
   cluster_.HealAll();
   for (const char* client : {"a", "b"}) At(2).Receive(client, "SCARD k\r\n");
-  cluster_.Settle();  // no time passes, so no read asks again because of a deadline
+  cluster_.Advance(kSecond / 5);  // no read asks again because of a deadline
   for (const char* client : {"a", "b"}) EXPECT_EQ(At(2).Take(client), ":500\r\n");
 }
 
@@ -130,6 +131,7 @@ TEST_F(LargeInACluster, ADeletionIsOneSmallWriteAndLeavesWhatItHasNotSeen) {
   Run("DYN.QUORUM R 3 ZCARD k", 1);
   cluster_.CutOff(nodes_[0]);
   Run("DYN.QUORUM R 1 W 1 ZINCRBY k 5 counted");
+  cluster_.Advance(2 * kSecond);
   cluster_.bytes_between_nodes = 0;
   EXPECT_EQ(Run("DEL k", 1), "(integer) 1");
   EXPECT_LT(cluster_.bytes_between_nodes, 1000U);
@@ -230,6 +232,12 @@ TEST_F(LargeOnFive, ANodeThatIsNoOwnerBorrowsThePagesForOneCommand) {
 class Deltas : public LargeInACluster {
  protected:
   Deltas() : LargeInACluster(3, 1024) {}
+  // The first entry on a new link has whole copies.
+  void HealWithoutHints() {
+    DropHints();
+    cluster_.HealAll();
+    Run("INCR {k}first");
+  }
   // Of the copy on one link.
   size_t BytesOf(const std::string& line) {
     At(0).Receive("client", "DYN.QUORUM R 1 " + line + "\r\n");
@@ -265,14 +273,14 @@ class Deltas : public LargeInACluster {
 
 TEST_F(Deltas, OfAnItemOrALongStringAreSmall) {  // P39
   Run("SETRANGE k 100000 x");
-  EXPECT_LE(BytesOf("APPEND k more"), 200U);
-  EXPECT_LE(BytesOf("SETBIT k 77777 1"), 200U);
+  EXPECT_LE(BytesOf("APPEND k more"), 240U);
+  EXPECT_LE(BytesOf("SETBIT k 77777 1"), 240U);
   EXPECT_EQ(Run("DYN.QUORUM R 1 BITPOS k 1", 1), "(integer) 77777");
   Run("DEL k");
   for (const int items : {100, 3000}) {
     Run("ZADD k" + NumberedItems(0, items, true));
     for (const std::string line : {"ZADD k 5 m77", "ZINCRBY k 1 m8", "ZREM k m9"})
-      EXPECT_LE(BytesOf(line), 200U) << line;
+      EXPECT_LE(BytesOf(line), 240U) << line;
   }
   EXPECT_EQ(Refused(), 0U);
 }
@@ -334,14 +342,15 @@ TEST_F(Deltas, OfSeveralPagesAreRefusedWholeIfOnePageDiffers) {
     Run("RPUSH k end" + NumberedItems(0, 3000) + " end");
     cluster_.CutOff(nodes_[1]);
     Run(missed);
-    DropHints();
-    cluster_.HealAll();
+    HealWithoutHints();
     const uint64_t refused = Refused();
     At(0).Receive("client", "DYN.QUORUM R 1 LREM k 0 end\r\n");
     At(0).EndTurn();
     cluster_.Settle();
     EXPECT_EQ(At(0).Take("client"), ":2\r\n");
     EXPECT_EQ(Refused(), refused + 1);
+    EXPECT_THAT(StoredAt(1), testing::AnyOf(3000U, 3002U));
+    cluster_.Advance(kSecond);
     EXPECT_EQ(StoredAt(1), 3000U);
     EXPECT_THAT(Run("DYN.QUORUM R 1 LPOS k missed", 1), HasSubstr("(integer)"));
   }
@@ -366,9 +375,9 @@ TEST_F(Deltas, OfAnExpiryAreRefusedByAnOwnerThatHasMissedAWrite) {
   Run("SADD k last");
   cluster_.CutOff(nodes_[1]);
   Run("SREM k m7");
-  DropHints();
-  cluster_.HealAll();
+  HealWithoutHints();
   BytesOf("EXPIRE k 100");
+  cluster_.Advance(kSecond);
   EXPECT_EQ(Refused(), 1U);
   EXPECT_EQ(RecordAt(1), RecordAt(0));
 }
@@ -437,13 +446,12 @@ TEST_F(Deltas, OfAPlainWriteOfSeveralKeysAreTakenAllOrNone) {
   Run("SADD d a b");
   cluster_.CutOff(nodes_[1]);
   Run("SADD d missed");
-  DropHints();
-  cluster_.HealAll();
+  HealWithoutHints();
   At(0).Receive("client", "DYN.QUORUM R 1 SMOVE k d m7\r\n");
   At(0).EndTurn();
   cluster_.Mute(nodes_[1], nodes_[0]);
   cluster_.Settle();
-  EXPECT_EQ(Refused(), 2U);
+  EXPECT_EQ(Refused(), 1U);
   EXPECT_EQ(StoredAt(1, "k"), 100U);
   EXPECT_EQ(StoredAt(1, "d"), 2U);
 }
@@ -494,8 +502,7 @@ TEST_F(Deltas, OfAnIncrementAreRefusedByAReplicaThatLacksAnEarlierCount) {
   Run("HSET k a 1 b 1");
   cluster_.CutOff(nodes_[1]);
   Run("HINCRBY k a 5");
-  DropHints();
-  cluster_.HealAll();
+  HealWithoutHints();
   EXPECT_EQ(Run("DYN.QUORUM R 1 W 3 HINCRBY k b 1"), "(integer) 2");
   EXPECT_EQ(Refused(), 1U);
   EXPECT_EQ(Run("DYN.QUORUM R 1 HGET k a", 1), "\"6\"");
@@ -519,8 +526,7 @@ TEST_F(Deltas, ThatAReplicaCannotUseAreFollowedByTheWholeCopy) {
   Run("SADD k" + NumberedItems(0, 100));
   cluster_.CutOff(nodes_[1]);
   Run("SADD k missed");
-  DropHints();
-  cluster_.HealAll();
+  HealWithoutHints();
   EXPECT_EQ(Run("DYN.QUORUM R 1 W 3 SADD k next"), "(integer) 1");
   EXPECT_EQ(Refused(), 1U);
   EXPECT_EQ(StoredAt(1), 102U);

@@ -59,12 +59,14 @@ TEST_P(DirtyRead, ShowsAWriteOnlyWhenEveryOwnerHasIt) {
   }
 }
 
-TEST_F(DirtyRead, DelaysNoReadOfAnotherKeyOrWithROfOne) {
+TEST_F(DirtyRead, DelaysNoReadOfAnotherPartitionOrWithROfOne) {
+  std::string other = "other";
+  while (nodes_.NodesFor(other) != at_) other += '+';
   nodes_.Stall(at_[2]);
   Send(at_[0], "writer", "SET k new");
   for (const size_t node : {at_[0], at_[1]}) {
-    EXPECT_EQ(nodes_.at(node).Exchange("reader", "GET {k}other\r\nDYN.QUORUM R 1 GET k\r\n"),
-              "$3\r\nold\r\n$3\r\nnew\r\n");
+    EXPECT_EQ(nodes_.at(node).Exchange("reader", "GET " + other + "\r\nDYN.QUORUM R 1 GET k\r\n"),
+              "$-1\r\n$3\r\nnew\r\n");
   }
 }
 
@@ -75,19 +77,11 @@ TEST_F(DirtyRead, KeepsItsPlaceInAPipeline) {
   EXPECT_EQ(nodes_.at(at_[1]).Take("reader"), "$3\r\nnew\r\n$3\r\nold\r\n+OK\r\n$3\r\nend\r\n");
 }
 
-TEST_F(DirtyRead, WaitsOnceForASilentWriter) {
-  nodes_.Run(at_[0], "SET k new");
-  nodes_.Stall(at_[0]);
-  const int64_t began_us = nodes_.at(at_[1]).now().monotonic_us;
-  for (int i = 0; i < 2; ++i) EXPECT_EQ(nodes_.Ask(at_[1], "reader", "GET k").text, "new");
-  EXPECT_EQ(nodes_.at(at_[1]).now().monotonic_us - began_us, DirtyReads::kPatienceUs);
-}
-
-TEST_F(DirtyRead, EndsWithTheLinkToItsWriter) {
+TEST_F(DirtyRead, OutlastsASilentWriterByATakeOver) {  // E4
   nodes_.Run(at_[0], "SET k new");
   nodes_.Stall(at_[0]);
   Send(at_[1], "reader", "GET k");
-  nodes_.Cut(at_[0], at_[1]);
+  nodes_.Advance(400'000);
   EXPECT_EQ(nodes_.at(at_[1]).Take("reader"), "$3\r\nnew\r\n");
 }
 

@@ -74,13 +74,13 @@ TEST_F(Forwards, ASetAndTheWriteBehindItLeaveTogetherAndKeepTheirOrder) {
   EXPECT_EQ(Replies(), "+OK\r\n:1\r\n");
 }
 
-TEST_F(Forwards, AWriteAtAProcessThatIsGoneIsUncertainAtOnce) {
+TEST_F(Forwards, AWriteAtALostNodeIsUncertainWhenItsTimeIsOver) {
   cluster_.Freeze(0);
   Send("INCR n");
   cluster_.CutOff(0);
-  EXPECT_EQ(Replies(), "") << "the coordinator may live";
-  PartsOf(1).cluster_calls->PeerGone(ClusterTester::IdOf(0), cluster_.at(1).now());
-  cluster_.Settle();
+  EXPECT_EQ(Replies(), "")
+      << "that node, or one to which it has relayed the write, may still run it";
+  cluster_.Advance(310 * kMs);
   EXPECT_THAT(Replies(), StartsWith("-UNCERTAIN"));
   EXPECT_EQ(cluster_.Run(1, "INCR n"), "(integer) 2");
 }
@@ -130,14 +130,13 @@ TEST_F(Forwards, AWriteDoesNotOvertakeAnEarlierOneWhoseWindowHasJustClosed) {
   EXPECT_EQ(cluster_.Run(2, "GET k"), "\"ab\"");
 }
 
-TEST_F(Forwards, WritesThatNeverLeftAreRefusedWhenTheCoordinatorIsLost) {
+TEST_F(Forwards, WritesThatNeverLeftGoToTheSuccessorWhenTheCoordinatorIsLost) {
   cluster_.Stall(0);
   Send("INCR n");
   cluster_.Advance(200 * kMs);
   Send("INCR m\r\nGETSET lock mine");
   cluster_.Advance(400 * kMs);
-  EXPECT_EQ(Replies(), ErrorReply(kWriteOfLostCoordinator).bytes +
-                           ErrorReply(kCoordinatorLost).bytes + "$-1\r\n");
+  EXPECT_EQ(Replies(), ErrorReply(kWriteOfLostCoordinator).bytes + ":1\r\n$-1\r\n");
 }
 
 TEST_F(Forwards, ACoordinatorThatStopsInItsWorkIsSilentLikeAnyOther) {
@@ -158,14 +157,14 @@ TEST_F(Forwards, AWriteWaitsForBusyOwnersBeyondItsDeadline) {
   EXPECT_EQ(Replies(), ":2\r\n");
 }
 
-TEST_F(Forwards, AWriteStaysInTheStreamWhileItsOwnersAreAtWork) {
+TEST_F(Forwards, AWriteNeedsOnlyTheLogWhileItsOwnersAreAtWork) {
   const cluster::NodeStatistics& statistics = PartsOf(0).member.node().statistics();
-  const uint64_t before = statistics.writes_beside_stream;
+  const uint64_t before = statistics.writes_with_quorum;
   BeginWork(1);
   BeginWork(2);
   cluster_.at(0).Receive("c", "INCR n\r\n");
   Work(2000 * kMs);
-  EXPECT_EQ(statistics.writes_beside_stream, before);
+  EXPECT_EQ(statistics.writes_with_quorum, before);
   EndWork(1);
   EndWork(2);
   EXPECT_EQ(cluster_.at(0).Take("c"), ":2\r\n");

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/decision/own_team.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/large_collections.h"
 
@@ -116,7 +117,8 @@ TEST_P(OpenEntries, TakeAlongAPlainWriteThatBuildsOnThem) {
   cluster_.CutOff(nodes_[0]);
   EXPECT_THAT(Owner(0).Take("plain"), StartsWith("-UNCERTAIN"));
   EXPECT_EQ(Run(0, "DYN.QUORUM R 1 LRANGE {t}work 0 -1"), "1) \"earlier\"");
-  EXPECT_EQ(Run(0, "DYN.QUORUM R 1 GET {t}c"), "\"7\"");
+  EXPECT_THAT(Owner(0).Take("beside"), StartsWith("-UNCERTAIN"));
+  EXPECT_EQ(Run(0, "DYN.QUORUM R 1 GET {t}c"), "\"100\"");
 }
 
 TEST_P(OpenEntries, AreShownToNoReader) {

@@ -282,9 +282,8 @@ TEST_F(LocalListing, IsLikeReadsOfSeveralKeys) {
   EXPECT_EQ(AtOnce("SINTER s t"), "*1\r\n$1\r\ny\r\n");
   EXPECT_EQ(AtOnce("OBJECT ENCODING a"), "$3\r\nint\r\n");
   EXPECT_EQ(AtOnce("SINTER s a").substr(0, 10), "-WRONGTYPE");
-  cluster_.Mute(nodes_[0], nodes_[1]);
+  for (const size_t other : {nodes_[0], nodes_[2]}) cluster_.Mute(other, nodes_[1]);
   cluster_.Run(nodes_[0], "SADD t x");
-  cluster_.Advance(300'000);
   EXPECT_EQ(AtOnce("SINTER s t"), "");
 }
 

@@ -97,13 +97,10 @@ TEST_P(SecondAttemptAtAnySize, IsNotReplacedByAFirstOneThatComesAfterIt) {
   nodes_.at(gateway_).Exchange("client", "MSET {k}i new {k}j new\r\n");
   const auto first_attempt = nodes_.at(gateway_).TakePeerOutput();
   ASSERT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
-  nodes_.at(coordinator_).Exchange("reader", "DYN.QUORUM R 2 GET {k}j\r\n");
-  Pass(coordinator_, {other_, gateway_});
-  Pass(other_, {coordinator_});
-  Pass(gateway_, {coordinator_});
-  ASSERT_EQ(nodes_.at(coordinator_).Take("reader"), "$3\r\nnew\r\n");
+  nodes_.at(gateway_).Exchange("client", "SET {k}j later\r\n");
+  ASSERT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
   Deliver(gateway_, first_attempt, {coordinator_});
-  EXPECT_EQ(AfterHealing("MGET {k}i {k}j"), "1) \"new\"\n2) \"new\"");
+  EXPECT_EQ(AfterHealing("MGET {k}i {k}j"), "1) \"new\"\n2) \"later\"");
 }
 
 TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {

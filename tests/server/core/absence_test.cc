@@ -266,14 +266,14 @@ TEST_P(OldCopies, NoNodeShowsThem) {
   }
 }
 
-// Node 3 reaches no owner but node 2, which then has to run its writes.
+// Node 3 reaches no owner but node 2, so its writes are relayed.
 TEST_P(OldCopies, NoWriteRestsOnThem) {
   for (const size_t owner : {0, 1}) cluster_.Cut(nodes_[3], nodes_[owner]);
   EXPECT_EQ(Run(3, "SADD {k}0 old", "writer"), "(integer) 1");
   EXPECT_EQ(Run(3, "SREM {k}1 old", "writer"), "(integer) 0");
   EXPECT_EQ(Run(3, "DEL {k}2", "writer"), "(integer) 0");
   EXPECT_EQ(Run(3, "INCR {k}3", "writer"), "(integer) 1");
-  EXPECT_THAT(Run(3, "SADD {k}largea m0", "writer"), HasSubstr("CLUSTERDOWN"));
+  EXPECT_EQ(Run(3, "SADD {k}largea m0", "writer"), "(integer) 1");
 }
 
 // A read repairs only when it awaits no more answers. This one still awaits node 3.

@@ -24,7 +24,7 @@ TEST(GivenUp, AnUpdateSupersedesWhatItHasReadAndNotWhatItsClientHasSeenElsewhere
   cluster.Freeze(nodes[1]);
   cluster.Thaw(nodes[2]);
   cluster.Advance(3 * kSecond);
-  cluster.Run(nodes[2], "CONFIG SET dyn-undecided yes");
+  for (const size_t node : {nodes[2], nodes[4]}) cluster.Run(node, "CONFIG SET dyn-undecided yes");
   EXPECT_EQ(cluster.Run(nodes[4], "SETNX k mine"), "(integer) 1");
   cluster.Thaw(nodes[0]);
   cluster.Thaw(nodes[1]);
@@ -98,7 +98,7 @@ TEST(GivenUp, AKeyWhoseOwnersAreAllLostIsNotTakenForMissing) {
         << command;
   }
   EXPECT_THAT(cluster.Run(nodes[3], "INFO dynamo"), HasSubstr("reads_without_owner:4"));
-  EXPECT_THAT(cluster.Run(nodes[3], "APPEND k x"), StartsWith("(error) CLUSTERDOWN R=2"));
+  EXPECT_THAT(cluster.Run(nodes[3], "EXPIRE k 9"), StartsWith("(error) CLUSTERDOWN R=2"));
   EXPECT_THAT(cluster.Run(nodes[3], "SET k mine NX"), StartsWith("(error) NOREPLICAS"));
   cluster.Run(nodes[3], "CONFIG SET cluster-allow-reads-when-down yes");
   EXPECT_EQ(cluster.Run(nodes[3], "GET k"), "(nil)");

@@ -194,11 +194,12 @@ TEST_P(DamagedCoordinator, ReplacesTheValueThatItHasLost) {
   ExpectEverywhere("GET k", "(nil)");
 }
 
-TEST_P(DamagedCoordinator, ReplacesACountWithOneOwnerAway) {
+TEST_P(DamagedCoordinator, ReplacesACountOnlyWhenAMajorityHasTheKey) {
   DamageAfter("INCRBY k 5");
   CutOff(2);
-  EXPECT_EQ(Run(0, "MSET k 1 {k}2 2"), "OK");
+  EXPECT_THAT(Run(0, "MSET k 1 {k}2 2"), StartsWith("(error) NOREPLICAS"));
   cluster_.HealAll();
+  EXPECT_EQ(Decide("MSET k 1 {k}2 2"), "OK");
   ExpectEverywhere("GET k", "\"1\"");
 }
 
@@ -466,6 +467,7 @@ class StandIns : public Nodes {
   void HealFirstLinkAfter(const std::vector<std::string>& writes) {
     CutOff(0);
     for (const std::string& line : writes) Run(1, line, "writer");
+    CutOff(4);
     Heal(0, 4);
     cluster_.Advance(2 * kSecond);
   }
@@ -474,6 +476,7 @@ class StandIns : public Nodes {
 TEST_F(StandIns, AnOldHintIsNotShown) {
   LeaveOldHint();
   cluster_.Stall(nodes_[1]);
+  cluster_.Advance(2 * kSecond);
   EXPECT_EQ(Run(0, "GET k"), "(nil)");
 }
 
@@ -536,8 +539,8 @@ TEST_F(StandIns, ThatKnowNothingLetNoUpdateMakeAnOldValueNew) {
   Run(0, "SET {k}session anna");
   Run(0, "SADD {k}set a");
   HealFirstLinkAfter({"SET k new", "DEL {k}session", "SREM {k}set a"});
-  for (const std::string line : {"APPEND k +", "EXPIRE {k}session 100", "SETBIT k 1 0",
-                                 "COPY k {k}session REPLACE", "SADD {k}set a"})
+  for (const std::string line :
+       {"EXPIRE {k}session 100", "COPY k {k}session REPLACE", "SADD {k}set a"})
     EXPECT_THAT(Run(0, line), StartsWith("(error) CLUSTERDOWN")) << line;
   cluster_.HealAll();
   cluster_.Advance(5 * kSecond);
@@ -560,7 +563,7 @@ TEST_F(StandIns, AConnectionGetsAnErrorRatherThanLessThanItsOwnWrite) {
   CutOff(4);
   Heal(2, 4);
   cluster_.Advance(2 * kSecond);
-  for (const std::string line : {"GET k", "MGET k {k}other", "APPEND k +"})
+  for (const std::string line : {"GET k", "MGET k {k}other", "EXPIRE k 100"})
     EXPECT_THAT(Run(4, line), StartsWith("(error) CLUSTERDOWN")) << line;
   cluster_.HealAll();
   cluster_.Advance(2 * kSecond);
@@ -596,6 +599,7 @@ class NothingWasDone : public Nodes {
 TEST_F(NothingWasDone, IsNotSaidOfAnMsetThatMayHaveWrittenAKey) {
   const std::string other = KeyOfOthers("other");
   for (const size_t node : {0, 2}) CutOff(node);
+  cluster_.Advance(kSecond);
   cluster_.Freeze(nodes_[4]);
   const std::string reply = Run(3, "DYN.QUORUM PW 2 MSET k 1 " + other + " 1");
   EXPECT_THAT(reply, StartsWith("(error) UNCERTAIN"));
@@ -664,7 +668,7 @@ TEST_F(LargeRename, ThatIsRefusedHalfwayLeavesBothKeysAndInTheEndNoPages) {
     EXPECT_EQ(Run(node, "SCARD {k}new"), "(integer) 1000");
   }
   Run(1, "DEL k {k}new");
-  cluster_.Advance(90 * kSecond);
+  cluster_.Advance(150 * kSecond);  // until the actor of the slice that was taken back is closed
   for (size_t node = 0; node < 3; ++node)
     EXPECT_TRUE(At(node).server().parts().replica.IsEmpty()) << node;
 }
@@ -685,18 +689,19 @@ TEST_F(LargeRename, WhoseNodeLosesItsDiskLeavesBothKeysAndCanBeRepeated) {
     EXPECT_TRUE(At(node).server().parts().replica.IsEmpty()) << node;
 }
 
-TEST_F(LargeRename, IsNotCutShortByADeletionAtAnotherNode) {
+TEST_F(LargeRename, LosesNoItemToATakeOver) {
   BeginAndStep(10);
-  // Without its link to the coordinator, node 1 deletes the key itself.
   cluster_.Stall(nodes_[0]);
   cluster_.Cut(nodes_[0], nodes_[1]);
   EXPECT_EQ(Run(1, "DEL k"), "(integer) 1");
   Heal(0, 1);
   cluster_.Resume(nodes_[0]);
   cluster_.Advance(5 * kSecond);
-  EXPECT_EQ(At(0).Take("renamer"), "+OK\r\n");
-  for (size_t node = 0; node < 3; ++node)
-    EXPECT_EQ(Run(node, "SCARD k", "reader"), "(integer) 1000");
+  EXPECT_THAT(At(0).Take("renamer"), StartsWith("-"));
+  for (size_t node = 0; node < 3; ++node) {
+    EXPECT_EQ(Run(node, "SCARD k", "reader"), "(integer) 0");
+    EXPECT_EQ(Run(node, "SCARD {k}new", "reader"), "(integer) 1000");
+  }
 }
 
 }  // namespace

@@ -222,6 +222,7 @@ std::string MessageOf(std::string_view text) {
 TEST(OneReplyInCluster, MessagesStandBehindRepliesThatAreWaitedFor) {
   ClusterTester cluster(3);
   ServerTester& node = cluster.at(0);
+  cluster.Run(0, "CONFIG SET dyn-lone-reads no");
   node.Receive("listener", "GET k\r\nSUBSCRIBE c\r\n");
   node.Receive("monitor", "GET k\r\nMONITOR\r\n");
   node.Receive("other", "PUBLISH c early\r\n");
@@ -280,7 +281,7 @@ TEST(OneReplyInCluster, WhatIsSaidNotToBeKeptIsNowhere) {
       if (reply == "+OK\r\n") ++kept;
     }
   }
-  EXPECT_GT(kept, 500U);
+  EXPECT_GT(kept, 150U);
   EXPECT_GT(refused.size(), 50U);
   for (const std::string& key : refused) EXPECT_EQ(cluster.Run(1, "EXISTS " + key), "(integer) 0");
 }

@@ -119,23 +119,16 @@ TEST_F(RingChange, AScriptWithoutDeclaredKeysNeedsATermAtANodeThatOwnsNothing) {
   EXPECT_EQ(nodes_.Run(2, kScript), "(integer) 1");
 }
 
-// The owner that goes still has a complete replica, but sends reads to one node and writes to
-// another.
-TEST_F(RingChange, AReadAtAnOwnerThatGoesShowsNoLaterWriteOfItsPipeline) {
+TEST_F(RingChange, APipelineAtAnOwnerThatGoesWaitsForTheSwitchAndKeepsItsOrder) {
   const std::string script = R"~(EVAL_RO "return redis.call('get', 'a')" 1 b)~";
-  ChangeTo({0, 1, 2});
-  BeginToRemoveThird(cluster::MoveStep::kSwitch);
   for (const std::string& read : {std::string("GET a"), script}) {
-    for (const size_t first : {0, 1}) {
-      ASSERT_EQ(nodes_.Run(2, "SET a old"), "OK");
-      nodes_.at(2).Receive("client", read + "\r\nSET a new\r\n");
-      nodes_.at(2).EndTurn();
-      auto said = nodes_.at(2).TakePeerOutput();
-      for (const size_t to : {first, 1 - first})
-        nodes_.Carry(2, {{ClusterTester::IdOf(to), said[ClusterTester::IdOf(to)]}});
-      nodes_.Advance(kSecond);
-      EXPECT_EQ(nodes_.at(2).Take("client"), "$3\r\nold\r\n+OK\r\n") << read << first;
-    }
+    ChangeTo({0, 1, 2});
+    ASSERT_EQ(nodes_.Run(2, "SET a old"), "OK");
+    BeginToRemoveThird(cluster::MoveStep::kSwitch);
+    nodes_.at(2).Receive("client", read + "\r\nSET a new\r\n");
+    nodes_.Advance(kSecond / 20);
+    ChangeTo({0, 1});
+    EXPECT_EQ(nodes_.at(2).Take("client"), "$3\r\nold\r\n+OK\r\n") << read;
   }
 }
 

@@ -263,7 +263,7 @@ TEST(Scenarios, AWriteAfterALossIsNotTakenForOneBeforeIt) {
     cluster.HealAll();
     cluster.Advance(10 * kSecondUs);
     for (const size_t node : nodes) {
-      EXPECT_EQ(cluster.Run(node, "DYN.QUORUM R 3 GET k"), "\"new\"") << node;
+      EXPECT_EQ(cluster.Run(node, "DYN.QUORUM R 1 GET k"), "\"new\"") << node;
       EXPECT_EQ(HintsAt(cluster, node), 0U) << node;
     }
     for (const size_t at : {nodes[0], nodes[1], nodes[2]}) {

@@ -52,16 +52,39 @@ TEST(WrongClocks, ANodeWhoseClockIsWrongServesAndSaysSo) {
   }
 }
 
-TEST(WrongClocks, WhatMostClocksTakeForExpiredIsThereAgainOnceTheyAreRight) {
+TEST(WrongClocks, AnOwnerThatHasMissedAnIncrementLeavesItNoLifeBeyondTheExpiry) {  // E5
+  ClusterTester cluster(3);
+  cluster.Run(0, "SET limit 10 PX 300");
+  cluster.CutOff(2);
+  EXPECT_EQ(cluster.Run(0, "INCR limit"), "(integer) 11");
+  cluster.Advance(5 * kSecond);
+  cluster.HealAll();
+  cluster.Advance(30 * kSecond);
+  for (size_t node = 0; node < 3; ++node)
+    EXPECT_EQ(cluster.Run(node, "GET limit"), "(nil)") << node;
+}
+
+TEST(WrongClocks, AHashThatOneClientHasFoundExpiredIsGoneAtASlowerOwnerToo) {  // E5
+  ClusterTester cluster(3);
+  cluster.at(1).JumpWall(200'000);
+  for (const char* line : {"HSET h f 1", "PEXPIRE h 500", "HGET h f"}) cluster.Run(1, line);
+  cluster.Advance(400'000);
+  const bool is_gone = cluster.Run(1, "HGET h f") == "(nil)";
+  EXPECT_EQ(cluster.Run(0, "EXISTS h"), is_gone ? "(integer) 0" : "(integer) 1");
+}
+
+TEST(WrongClocks, WhatMostClocksTakeForExpiredIsThereAgainUnlessAClientWasTold) {
   ClusterTester cluster(3);
   EXPECT_EQ(cluster.Run(0, "SET session alice EX 60"), "OK");
+  EXPECT_EQ(cluster.Run(0, "SET read bob EX 60"), "OK");
   for (const size_t node : {1, 2}) cluster.at(node).JumpWall(5 * kMinute);
   cluster.Advance(10 * kSecond);
-  EXPECT_EQ(cluster.Run(0, "GET session"), "(nil)");
+  EXPECT_EQ(cluster.Run(0, "GET read"), "(nil)");
   for (const size_t node : {1, 2}) cluster.at(node).JumpWall(-5 * kMinute);
   cluster.Advance(10 * kSecond);
   for (size_t node = 0; node < 3; ++node) {
     EXPECT_EQ(cluster.Run(node, "GET session"), "\"alice\"") << node;
+    EXPECT_EQ(cluster.Run(node, "GET read"), "(nil)") << node;
   }
 }
 

@@ -74,7 +74,7 @@ TEST_F(Starting, APeerThatMissedStartedHearsItAgain) {
 enum class Absence : uint8_t { kStandstill, kCut };
 
 // Five nodes. An owner of "k" is absent while the key is deleted. When it is back, its only link is
-// that to a blank stand-in.
+// that to a blank stand-in, which reaches no other node either.
 class Returning : public testing::TestWithParam<Absence> {
  protected:
   Returning() {
@@ -84,11 +84,12 @@ class Returning : public testing::TestWithParam<Absence> {
     cluster_.Advance(4000 * kMillisecond);
     EXPECT_EQ(cluster_.Run(nodes_[1], "DYN.QUORUM PW 2 DEL k"), "(integer) 1");
     // The other fallback may have stood in for the deletion.
-    const size_t blank = nodes_[HasHints(nodes_[3]) ? 4 : 3];
+    blank_ = nodes_[HasHints(nodes_[3]) ? 4 : 3];
     for (const size_t node : nodes_) {
-      if (node != blank) cluster_.Cut(back_, node);
+      if (node != blank_) cluster_.Cut(back_, node);
+      if (node != back_) cluster_.Cut(blank_, node);
     }
-    GetParam() == Absence::kCut ? cluster_.Heal(back_, blank) : cluster_.Resume(back_);
+    GetParam() == Absence::kCut ? cluster_.Heal(back_, blank_) : cluster_.Resume(back_);
   }
   bool HasHints(size_t node) {
     return !cluster_.at(node).server().parts().member.node().hints().waiting().empty();
@@ -97,6 +98,7 @@ class Returning : public testing::TestWithParam<Absence> {
   ClusterTester cluster_{5};
   const std::vector<size_t> nodes_ = cluster_.NodesFor("k");
   const size_t back_ = nodes_[2];
+  size_t blank_ = 0;
 };
 INSTANTIATE_TEST_SUITE_P(After, Returning, testing::Values(Absence::kStandstill, Absence::kCut),
                          [](const auto& info) {
@@ -117,12 +119,14 @@ TEST_P(Returning, ANodeShowsNoDeletedKeyBeforeItsLinksAreBack) {
   EXPECT_EQ(cluster_.Run(back_, "EXISTS k"), "(integer) 0");
 }
 
-TEST_P(Returning, AClientOfAnotherNodeSeesNoDeletedKey) {
-  for (const size_t node : {nodes_[0], nodes_[1], nodes_[3], nodes_[4]})
-    EXPECT_EQ(cluster_.Run(node, "EXISTS k"), "(integer) 0") << node;
+TEST_P(Returning, NoClientSeesADeletedKeyOnceTheStandInRelays) {
+  for (const size_t node : nodes_) {
+    if (node != blank_) cluster_.Heal(blank_, node);
+  }
+  for (const size_t node : nodes_) EXPECT_EQ(cluster_.Run(node, "EXISTS k"), "(integer) 0") << node;
 }
 
-TEST_P(Returning, ANodeTakesWritesAtOnce) {
+TEST_P(Returning, ANodeTakesWritesThatMerge) {
   EXPECT_EQ(cluster_.Run(back_, "SADD {k}set a"), "(integer) 1");
   EXPECT_EQ(cluster_.Run(back_, "INCR {k}count"), "(integer) 1");
   EXPECT_EQ(cluster_.Run(back_, "SET k new"), "OK");

@@ -85,6 +85,7 @@ TEST_F(ChoiceOfCoordinator, AnOwnerThatLostItsDiskVotesAgainOnceAllHavePromisedA
 }
 
 TEST_F(ChoiceOfCoordinator, LearnsOfAWriteOfAnotherNodeFromItsFollower) {
+  nodes_.Run(1, "DYN.SET {k}first v");  // so node 1 learns the actors of the others
   nodes_.Run(0, "SET k old");
   const cluster::Partition partition = cluster::PartitionOfKey("k");
   EXPECT_TRUE(NodeAt(0).teams().IsCurrent(partition, {}));

@@ -519,8 +519,6 @@ TEST_F(Spanning, TheGatewayFindsOutThatALostAnchorHasCommitted) {
   HopUntil([&] { return HoldsAt(gateway_).records() > 0; });
   nodes_.Stall(OfA());
   nodes_.CutOff(OfA());
-  ServerTester& gateway = nodes_.at(gateway_);
-  gateway.server().parts().cluster_calls->PeerGone(ClusterTester::IdOf(OfA()), gateway.now());
   nodes_.Advance(kSecond);
   EXPECT_EQ(PayersReply(), "+OK\r\n");
   EXPECT_EQ(Run("MGET A B"), "1) \"99\"\n2) \"101\"");
