@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cluster/record/shown_value.h"
+#include "cluster/replica/counted.h"
 #include "storage/checksum.h"
 
 namespace cartwheel::cluster {
@@ -11,12 +11,6 @@ namespace {
 uint64_t IdOfExpiry(const KeyRef& ref, ExpireAt expire_at) {
   const uint64_t number = static_cast<uint64_t>(expire_at) * kMaxDatabases + ref.database;
   return storage::ChecksumOf(ref.key, 0) + number;
-}
-
-// An increment leaves the version and its expiry as they are. If an owner that has missed the
-// increment dropped the version, the increment would be left, and would never expire.
-bool MayBeCounted(const Version& version) {
-  return IntegerIn(version.bytes).has_value();
 }
 
 }  // namespace
@@ -28,8 +22,10 @@ std::vector<Reaper::Reaped> Reaper::Reap(int64_t now_ms, size_t limit) {
   ExpiryIndex& expiries = records_->expiries();
   const std::vector<std::string> entries = expiries.Expired(records_->ExpiredForAll(now_ms), limit);
   for (const std::string& entry : entries) {
-    if (records_->LoadExpiring(entry, record_) && Take(now_ms)) {
-      records_->feed().Note(record_.ref(), Cause::kExpired);
+    const bool is_there = records_->LoadExpiring(entry, record_);
+    const bool is_told = is_there && HasTold(record_.ref(), record_.gone_at);
+    if (is_there && Take(now_ms)) {
+      if (!is_told) records_->feed().Note(record_.ref(), Cause::kExpired);
       reaped.push_back({record_.database(), std::string(record_.key())});
     }
     if (!records_->ownership().alone) expiries.PassOver(entry);
@@ -53,8 +49,7 @@ bool Reaper::Take(int64_t now_ms) {
       pages_->Clear(*large, Cleared(pages_->DotsAround(*large)), /*is_all=*/true);
     return true;
   }
-  if (record_.container.HoldsCollection() || record_.container.counter.IsLive() ||
-      std::ranges::any_of(record_.container.versions, MayBeCounted)) {
+  if (record_.container.HoldsCollection() || MayBeCounted(record_.container)) {
     const uint64_t in_pages =
         record_.container.paging ? pages_->Open(record_).directory.bytes() : 0;
     expired_collections_.push_back({record_.database(), std::string(record_.key()), record_.gone_at,

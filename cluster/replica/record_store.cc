@@ -11,6 +11,7 @@
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 #include "cluster/record/spliced_record.h"
+#include "cluster/replica/counted.h"
 #include "cluster/replica/damaged_neighbours.h"
 #include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_walk.h"
@@ -442,7 +443,8 @@ void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
   const bool counts = container.counter.IsLive();
   EraseElements(container.elements, [&](const Element& each) { return !counts || !IsMark(each); });
   if (counts) return;
-  if (IsExpired(GoneAt(container), ExpiredForAll(now_ms))) container.versions.clear();
+  if (IsExpired(GoneAt(container), ExpiredForAll(now_ms)) && !MayBeCounted(container))
+    container.versions.clear();
 }
 
 // ---- whole databases
