@@ -44,6 +44,7 @@ void ExactClients::Note(const Violation& found) {
 
 void ExactClients::Begin(const Hosts& hosts, const Hosts& may_be_sloppy) {
   may_be_sloppy_ = may_be_sloppy;
+  only_readers_ = random_.Below(2);
   for (const Host host : hosts) gateways_[host].sends = true;
 }
 
@@ -64,6 +65,7 @@ void ExactClients::SendIfDue(Host host) {
     key = letters[random_.Below(letters.size())] + options_.tag + std::to_string(++numbers_);
   }
   ExactCall call = ExactCall::Draw(key, ++numbers_, has_expiries_, random_);
+  if (reads_mostly_ && (host % 2 == only_readers_ || random_.Percent(70))) call = {};
   // A sloppy DEL removes only what it has seen, and may so uncover an older sibling.
   if (may_be_sloppy_.contains(host) && call.kind == ExactCall::Kind::kDelete) return;
   call.invoked = cluster_.now_us() + 1;  // behind the replies that were taken at this time

@@ -95,6 +95,8 @@ class ExactClients {
   Random& random_;
   const Options options_;
   const bool has_expiries_ = random_.Percent(50);
+  // Between rare writes the owners know that all is released, and so read under their leases.
+  const bool reads_mostly_ = random_.Percent(50);
   const uint64_t think_us_ = random_.Percent(50) ? 5'000 : 20'000;  // of a client, at most
   std::vector<Gateway> gateways_{cluster_.node_count()};
   Hosts may_be_sloppy_;
@@ -102,6 +104,7 @@ class ExactClients {
   std::map<std::string, std::vector<ExactCall>> histories_;
   std::vector<Place> uncertain_;  // that no acknowledged write has followed yet
   uint64_t numbers_ = 0;
+  Host only_readers_ = 0;  // with reads_mostly_, the even or the odd hosts never write
   WorldResult result_;
 };
 

@@ -102,9 +102,10 @@ class World {
     if (has_faults) {
       ++clients_.result().faults;
       using Fault = void (World::*)();
-      constexpr std::array<Fault, 7> kFaults = {
-          &World::CutShortly,   &World::BreakLink, &World::LoseMinority,        &World::Restart,
-          &World::LoseMinority, &World::FillDisks, &World::LoseOwnerThatIsAhead};
+      constexpr std::array<Fault, 10> kFaults = {
+          &World::CutShortly, &World::RestartBesideCut,    &World::SlowDown, &World::CutShortly,
+          &World::BreakLink,  &World::LoseMinority,        &World::Restart,  &World::LoseMinority,
+          &World::FillDisks,  &World::LoseOwnerThatIsAhead};
       is_sloppy ? LoseSideWithClients(side) : (this->*kFaults[random_.Below(kFaults.size())])();
     }
     Heal();
@@ -293,6 +294,35 @@ class World {
       cluster_.Kill(host);
     }
     clients_.Pass(Upto(kSecondUs / 4));
+  }
+
+  // The next holder has to learn of the lease of an owner that it cannot ask, and may not have
+  // granted itself.
+  void RestartBesideCut() {
+    if (copies_ < 3 || options_.moves) return;
+    for (const Host host : Home()) clients_.lot(host).is_timed = false;
+    const Host reader = AnyOf(Owners());
+    const Host restarted = AnyBut(reader, Owners());
+    clients_.Drain({restarted});
+    for (const Host owner : Owners()) {
+      if (owner != reader && owner != restarted && copies_ == 3) Cut(reader, owner);
+    }
+    clients_.Pass(kSecondUs);
+    CutOff({reader});
+    random_.Percent(50) ? cluster_.Kill(restarted) : cluster_.Stop(restarted);
+    clients_.Pass(20'000);
+    cluster_.Start(restarted);
+    clients_.Pass(250'000);
+  }
+
+  // Grants and revocations are late, and pass each other.
+  void SlowDown() {
+    const Hosts side = DrawMinority();
+    for (const Host host : Home()) clients_.lot(host).is_timed = false;
+    for (int i = 0; i < 10; ++i) {
+      for (const Host host : side) cluster_.network().SetSlowness(host, i % 2 == 0 ? 100 : 1);
+      clients_.Pass(Upto(kSecondUs / 4));
+    }
   }
 
   void FillDisks() {

@@ -41,14 +41,15 @@ look_in_seeds() {  # a mutation, and the options
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
-    nowait | forever | unread* | anyepoch | unconfirmed | clocks | skips-adoption | moves-without-hand-over | \
-      grants-without-margin | ignores-earlier-leases | forgets-leases-at-start | keeps-revoked-grants)
+    unread-alone | anyepoch | unconfirmed | clocks | skips-adoption | moves-without-hand-over)
       runs=('--locks --seeds 3000') ;;
     shows-open-keys | forgets-before-images | keeps-undone-received | takes-nothing-back) runs=('--order --nodes 3 --seeds 1000') ;;
     serves-previous-epoch | skips-switch | answers-the-dead) runs=('--small-moves --seeds 4000') ;;
     keeps-received-of-lost | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
-    writes-at-any-owner | merges-beside-log | hides-by-own-clock | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
+    nowait | forever | unread | grants-without-margin | ignores-earlier-leases | forgets-leases-at-start | \
+      keeps-revoked-grants | writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
+    merges-beside-log | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
     runs-before-caught-up) runs=('--model --nodes 3 --seeds 500') ;;
     shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
