@@ -71,8 +71,11 @@ void Peers::Probe(NodeId node, int64_t since_us, int64_t now_us) {
     Ask(node, now_us - probe_step_us(), /*calls_roll=*/!latency_.IsFar(node), now_us);
 }
 
-void Peers::On(NodeId /*from*/, const RollCall& /*message*/, Time now) {
+void Peers::On(NodeId /*from*/, const RollCall& message, Time now) {
   AskAllNear(now.monotonic_us);
+  for (const NodeId missed : message.missed) {
+    if (health_.Answers(missed)) SendAnyway(missed, RollCall{});
+  }
 }
 
 void Peers::Ask(NodeId node, int64_t asked_us, bool calls_roll, int64_t now_us) {
@@ -91,7 +94,7 @@ void Peers::AskAllNear(int64_t now_us) {
 
 void Peers::DoubtLate(int64_t now_us) {
   next_doubt_us_ = INT64_MAX;
-  bool calls_roll = false;
+  RollCall roll_call;
   std::erase_if(asked_, [&](const auto& each) {
     const NodeId node = each.first;
     if (!health_.Answers(node) || health_.AskedAt(node) == 0) return true;
@@ -102,13 +105,14 @@ void Peers::DoubtLate(int64_t now_us) {
       return false;
     }
     health_.Doubt(node);
-    calls_roll |= each.second;
+    if (each.second) roll_call.missed.push_back(node);
     return true;
   });
-  if (!calls_roll) return;
+  if (roll_call.missed.empty()) return;
+  std::ranges::sort(roll_call.missed);
   AskAllNear(now_us);
   for (const NodeId peer : health_.Linked()) {
-    if (version_.AllSpeak(kExactProtocol) && !latency_.IsFar(peer)) SendAnyway(peer, RollCall{});
+    if (version_.AllSpeak(kExactProtocol) && !latency_.IsFar(peer)) SendAnyway(peer, roll_call);
   }
 }
 

@@ -129,10 +129,14 @@ constexpr MessageKind<Standing> KindOf(MessageType<81>) {
   return {"Standing"};
 }
 
-// The sender misses an answer of some member. The receiver pings all members of its region, so that
-// all learn at about the same time who is silent.
+// Some member misses an answer. The receiver pings all members of its region, so that all learn at
+// about the same time who is silent.
 struct RollCall {
-  static void Fields(auto& /*io*/, auto& /*m*/) {}
+  // The members whose answers the sender misses. They may not hear the sender though it hears them,
+  // so the receiver calls the roll there.
+  std::vector<NodeId> missed{};
+
+  static void Fields(auto& io, auto& m) { io.Ascending(m.missed); }
   bool operator==(const RollCall&) const = default;
 };
 constexpr MessageKind<RollCall> KindOf(MessageType<90>) {

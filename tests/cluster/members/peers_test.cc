@@ -94,6 +94,15 @@ TEST(Peers, OneThatMissedARequestIsSilentUntilItIsHeard) {
   EXPECT_TRUE(peers.IsHealthy(kPeer));
 }
 
+TEST(Peers, ARollCallIsPassedOnToTheMemberThatIsMissed) {
+  Peers peers(kSelf, Members(4), {});
+  for (const uint64_t node : {2, 3, 4}) peers.LinkUp(NodeId{node}, 0);
+  peers.On(kPeer, RollCall{{NodeId{3}}}, {.unix_ms = 1, .monotonic_us = 1000});
+  std::string expected = peers.outbox().TakeOutput(NodeId{4});
+  AppendFrame(RollCall{}, expected);
+  EXPECT_EQ(peers.outbox().TakeOutput(NodeId{3}), expected);
+}
+
 TEST(Peers, ManyPeersArePingedLessOften) {
   for (const size_t count : {2U, 17U, 65U, 201U}) {
     Peers peers(kSelf, Members(count), {});
