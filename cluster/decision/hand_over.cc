@@ -10,6 +10,19 @@ std::span<const NodeId> HeirsOf(const Ring& ring, Partition partition) {
   return {};
 }
 
+NodeId ThirdFor(const TeamContext& context, NodeId heir, const HandOver& message) {
+  const Ring& ring = context.ring;
+  const Partition partition = message.words.partitions.at(0).partition;
+  const TeamId team = ring.TeamIn(partition, kOfOwners);
+  for (const std::span<const NodeId> nodes :
+       {std::span<const NodeId>(team), HeirsOf(ring, partition), ring.near()}) {
+    for (const NodeId node : nodes) {
+      if (node != heir && context.peers.health().Answers(node)) return node;
+    }
+  }
+  return kNoNode;
+}
+
 // Each repeated HandOver also names newer plain writes, which may still be on their way here. If
 // each one set a new goal, this replica might never reach it. So the dots of the first HandOver
 // stay the goal for TeamOptions::deadline_us.
@@ -18,9 +31,11 @@ void Arrivals::On(NodeId from, const HandOver& message, int64_t now_us) {
     if (epoch < context_.ring.EpochOf(partition)) continue;
     const auto [at, is_new] = awaited_.try_emplace(partition);
     Awaited& awaited = at->second;
-    if (is_new || awaited.from != from || awaited.epoch != epoch ||
+    const NodeId source = is_new || context_.ring.Keeps(from, partition) ? from : awaited.from;
+    if (is_new || awaited.word.promised != word.promised || awaited.epoch != epoch ||
         now_us >= awaited.since_us + context_.options.deadline_us)
-      awaited = {from, epoch, word, now_us};
+      awaited = {.epoch = epoch, .word = word, .since_us = now_us};
+    awaited.from = source;
   }
   next_us_ = now_us;
 }

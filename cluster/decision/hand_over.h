@@ -3,8 +3,9 @@
 //
 //   1. A coordinator of the former team takes a new term under the epoch of the change. This
 //      *seals* the partition: that team decides on it no more. The coordinator then catches up.
-//   2. That coordinator sends the new owners its received dots and its term (HandOver). Each new
-//      owner that has all these dots reports that the partition has *arrived*.
+//   2. That coordinator sends the new owners its received dots and its term (HandOver), if need be
+//   through a third member. Each new owner that has all these dots reports that the partition has
+//   *arrived*.
 //   3. When a majority of the new owners has reported that, the members agree that the change is
 //      over. A coordinator of the new team then takes a new term.
 #pragma once
@@ -36,10 +37,10 @@ class Arrivals {
 
  private:
   struct Awaited {
-    NodeId from;
-    uint64_t epoch;
-    OwnerWord word;
-    int64_t since_us;
+    NodeId from = kNoNode;  // the latest sender that has the partition's records
+    uint64_t epoch = 0;
+    OwnerWord word{};
+    int64_t since_us = 0;
   };
 
   const TeamContext& context_;
@@ -52,5 +53,9 @@ class Arrivals {
 // Returns the nodes to which the partition is being handed over under this ring, or no nodes if it
 // stays with its team. The team that hands it over is ring.TeamIn(partition, kOfOwners).
 std::span<const NodeId> HeirsOf(const Ring& ring, Partition partition);
+
+// Returns the member that is to pass the message on to `heir`, or kNoNode. If it can, it chooses
+// one that has the records too, since the heir fetches what it lacks from the sender.
+NodeId ThirdFor(const TeamContext& context, NodeId heir, const HandOver& message);
 
 }  // namespace cartwheel::cluster

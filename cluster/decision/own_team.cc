@@ -246,7 +246,7 @@ void OwnTeam::On(NodeId from, TeamMessage message, Time now) {
         } else if constexpr (std::is_same_v<Word, ReleasedUpTo>) {
           if (word.index <= replica_.end()) asked_release_ = 0;
           told_released_ = std::max(told_released_, std::min(word.index, replica_.end()));
-        } else if constexpr (!std::is_same_v<Word, HandOver>) {
+        } else if constexpr (!kIsAmong<Word, HandOver, PassHandOver>) {
           OnLogMessage(from, std::move(word), now);
         }
       },
@@ -474,12 +474,14 @@ void OwnTeam::AskAboutUnshared(Office& office, int64_t now_us) {
 }
 
 // Sends HandOver to the next owners of the leaving partitions, and repeats it with growing pauses
-// until the ring changes. Each message names only the partitions in which this node is current.
+// until the ring changes. Each message names only the partitions in which this node is current. A
+// repeated one also goes through a third member.
 void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
   if (now_us < office.hand_over_us) return WakeAt(office.hand_over_us);
   const TeamOptions& options = context_.options;
   const bool may_be_open = (duties_.leaving & duties_.serving).any() && replica_.has_open_keys();
   if (may_be_open && !context_.quiet.Allows()) return WakeAt(now_us + options.retry_us);
+  const bool is_repeated = office.hand_over_pause_us != 0;
   office.hand_over_pause_us =
       std::clamp(2 * office.hand_over_pause_us, options.retry_us, options.deadline_us / 2);
   WakeAt(office.hand_over_us = now_us + office.hand_over_pause_us);
@@ -494,6 +496,10 @@ void OwnTeam::HandOverLeaving(Office& office, int64_t now_us) {
           {partition, context_.ring.EpochOf(partition), word});
   }
   for (auto& [heir, message] : messages) {
+    if (is_repeated && heir != context_.self && context_.is_exact()) {
+      if (const NodeId third = ThirdFor(context_, heir, message); third != kNoNode)
+        context_.Send(third, id_, PassHandOver{heir, message.words});
+    }
     heir == context_.self ? context_.arrivals.On(heir, message, now_us)
                           : context_.Send(heir, id_, std::move(message));
   }

@@ -44,6 +44,8 @@ auto FieldsOf(Word& word) {
     return std::tie(word.term, word.round);
   } else if constexpr (std::is_same_v<Kind, AskRelease> || std::is_same_v<Kind, ReleasedUpTo>) {
     return std::tie(word.index);
+  } else if constexpr (std::is_same_v<Kind, PassHandOver>) {
+    return std::tie(word.heir, word.words);
   } else {
     return std::tie(word.words);
   }
@@ -52,6 +54,10 @@ auto FieldsOf(Word& word) {
 template <typename Number>
 void PutField(Number number, std::string& out) {
   ByteWriter(out).Varint(static_cast<uint64_t>(number));
+}
+
+void PutField(NodeId node, std::string& out) {
+  ByteWriter(out).Name(node);
 }
 
 void PutField(const std::vector<std::string_view>& entries, std::string& out) {
@@ -80,6 +86,10 @@ void PutField(const TellReceived& words, std::string& out) {
 void TakeField(ByteReader& in, uint64_t& number) {
   number = in.Varint();
   in.Require(number <= kMaxDotNumber);
+}
+
+void TakeField(ByteReader& in, NodeId& node) {
+  node = in.Name<NodeId>();
 }
 
 void TakeField(ByteReader& in, bool& flag) {

@@ -124,9 +124,17 @@ struct ReleasedUpTo {
   bool operator==(const ReleasedUpTo&) const = default;
 };
 
+// Asks the receiver to send this HandOver to `heir`, which the sender may not reach.
+struct PassHandOver {
+  NodeId heir = kNoNode;
+  TellReceived words{};
+
+  bool operator==(const PassHandOver&) const = default;
+};
+
 using TeamWord = std::variant<LogPrepare, LogPromise, LogAppend, LogAck, LogRefusal, Sounding,
                               Sounded, AskHoldings, Holdings, HandOver, AskLease, LeaseGrant,
-                              RevokeLease, LeaseEnded, AskRelease, ReleasedUpTo>;
+                              RevokeLease, LeaseEnded, AskRelease, ReleasedUpTo, PassHandOver>;
 
 struct TeamMessage {
   TeamId team;

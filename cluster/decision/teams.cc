@@ -323,6 +323,10 @@ uint64_t Teams::On(NodeId from, const TeamTalk& part, Time now) {
   FollowLosses(now);
   if (const auto* const hand_over = std::get_if<HandOver>(&message->word)) {
     arrivals_.On(from, *hand_over, now.monotonic_us);
+  } else if (auto* const passed = std::get_if<PassHandOver>(&message->word)) {
+    if (context_.peers.health().Answers(passed->heir))
+      wire_.Send(passed->heir, message->team, context_.ring.epoch(),
+                 HandOver{std::move(passed->words)});
   } else if (const auto team = teams_.find(message->team); team != teams_.end()) {
     team->second->On(from, *std::move(message), now);
     Advance(*team->second, now);

@@ -67,7 +67,7 @@ void Membership::PeerUp(NodeId peer) {
 void Membership::OnNews(NodeId from, const MemberNews& news, int64_t now_us) {
   if (!agreed_.has_record()) return;
   roster_.SetNews(from, news);
-  agreed_.HeardOf(from, news.epoch);
+  if (news.of.value_or(from) == from) agreed_.HeardOf(from, news.epoch);
   Settle(now_us);
 }
 

@@ -108,10 +108,12 @@ void MoveDriver::OnTime(int64_t now_us) {
   // Writes wait for the end of a switch. So the driver looks often while one is young.
   constexpr int64_t kLooksAtSwitch = 25;
   const int64_t every_us = context_.options.move_every_us;
+  if (move_watches_.empty() && CountSwitched(topology) > 0) switched_us_ = now_us;  // another's
   const bool hurries =
       CountSwitched(topology) > 0 && now_us - switched_us_ < context_.options.gather_moves_us;
   next_move_us_ = now_us + (hurries ? every_us / kLooksAtSwitch : every_us);
   WatchMoves(now_us);
+  if (hurries && !roster_.ReachesMajority()) return;  // a proposal would wait for its timeout
   MemberStates states = roster_.StatesOfMembers();
   if (now_us - moved_us_ < context_.options.gather_moves_us) HoldBackFetched(topology, states);
   auto next = NextStep(states);

@@ -34,7 +34,13 @@ void Roster::SetReport(const Report& report) {
   own_news_.trouble = report.trouble;
   if (!is_urgent) return;
   const NodeId proposer = Proposer();
-  if (proposer != kNoNode && proposer != context_.options.self) TellNews(proposer);
+  if (proposer == kNoNode) return;
+  // Any voter may have to end a hand-over.
+  const bool is_for_all_voters = IsHandingOver(agreed_.known().topology);
+  for (const NodeId voter : agreed_.stored().record.voters) {
+    if (voter != context_.options.self && (voter == proposer || is_for_all_voters)) TellNews(voter);
+  }
+  TellThroughThird();
 }
 
 void Roster::FollowStored() {
@@ -57,9 +63,41 @@ void Roster::TellAll() {
   for (const auto& [node, peer] : peers_) {
     if (peer.linked) TellNews(node);
   }
+  TellThroughThird();
+}
+
+// Writes wait for the end of a hand-over, so one broken link must not keep its news from the
+// proposer.
+void Roster::TellThroughThird() {
+  if (agreed_.topology() == nullptr || !IsHandingOver(*agreed_.topology())) return;
+  const NodeId proposer = Proposer();
+  for (const NodeId third : Answering()) {
+    if (third == proposer || third == context_.options.self) continue;
+    MemberNews news = own_news_;
+    news.of = context_.options.self;
+    return context_.Add(MembershipContext::Tell{.to = third, .news = std::move(news)});
+  }
 }
 
 // ---- the other members
+
+void Roster::SetNews(NodeId from, const MemberNews& news) {
+  if (news.of.value_or(from) != from) return MergePassedNews(news);
+  peers_[from].news = news;
+  const NodeId proposer = news.of ? Proposer() : kNoNode;
+  if (proposer != kNoNode && proposer != from && proposer != context_.options.self)
+    context_.Add(MembershipContext::Tell{.to = proposer, .news = news});
+}
+
+// Such news may be older than what the member has said itself.
+void Roster::MergePassedNews(const MemberNews& news) {
+  const auto peer = news.of ? peers_.find(*news.of) : peers_.end();
+  if (peer == peers_.end()) return;
+  std::optional<MemberNews>& known = peer->second.news;
+  if (!known || known->epoch < news.epoch ||
+      (known->epoch == news.epoch && std::ranges::includes(news.arrived, known->arrived)))
+    known = news;
+}
 
 void Roster::PeerUp(NodeId node) {
   peers_[node].linked = true;

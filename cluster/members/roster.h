@@ -50,7 +50,7 @@ class Roster {
 
   void PeerUp(NodeId node);
   void PeerDown(NodeId node);
-  void SetNews(NodeId node, const MemberNews& news) { peers_[node].news = news; }
+  void SetNews(NodeId from, const MemberNews& news);
   // Sets the members that are linked but do not answer. A stopped process, for example, keeps its
   // links open.
   void SetSilent(std::set<NodeId> silent) { silent_ = std::move(silent); }
@@ -98,6 +98,8 @@ class Roster {
   };
 
   void TellNews(NodeId to);
+  void TellThroughThird();
+  void MergePassedNews(const MemberNews& news);
 
   MembershipContext& context_;
   const AgreedTopology& agreed_;

@@ -367,6 +367,11 @@ bool HasLeft(const Topology& topology, const TopologyMember& member) {
   return member.weight == 0 && !member.planned_weight && !IsOwner(topology, member.node);
 }
 
+bool IsHandingOver(const Topology& topology) {
+  return !topology.former_home.empty() ||
+         std::ranges::count(topology.moves, MoveStep::kSwitch, &Move::step) > 0;
+}
+
 bool IsSettled(const Topology& topology) {
   const bool somebody_leaves = std::ranges::any_of(
       topology.members, [&](const TopologyMember& member) { return HasLeft(topology, member); });
@@ -423,7 +428,8 @@ Topology Halted(const Topology& topology, std::string reason) {
     return move.step == MoveStep::kPrepare && !is_needed;
   });
   // The reason may come from another member, so it is made printable and cut to the allowed length.
-  std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(
+      reason, [](char c) { return c < ' ' || c > '~'; }, '?');
   reason.resize(std::min(reason.size(), kMaxHaltBytes));
   halted.halt = reason.empty() ? "for no reason that was told" : std::move(reason);
   return halted;

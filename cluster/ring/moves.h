@@ -67,6 +67,9 @@ bool IsSettled(const Topology& topology);
 // only when it has delivered the records that it keeps for other nodes, or is gone.
 bool HasLeft(const Topology& topology, const TopologyMember& member);
 
+// Whether writes wait for the end of a switch, or of a move of the home.
+bool IsHandingOver(const Topology& topology);
+
 // Returns the owners that the weights ask for. The placement starts from the owners that the
 // partitions will have when the present moves have ended.
 OwnerTable TargetOf(const Topology& topology);

@@ -49,10 +49,13 @@ struct MemberNews {
   // Why the sender cannot take the partitions that move to it, as a phrase for operators. It is
   // empty if there is no such reason.
   std::string trouble{};
+  // The member whose state this is, if it goes to the proposer through a third one. That is so only
+  // while all members speak kExactProtocol.
+  std::optional<NodeId> of{};
 
   static void Fields(auto& io, auto& m) {
     io.U64(m.epoch).Bits(m.holds_keys).Bits(m.drained).Varint(m.keys).Varint(m.bytes);
-    io.Ascending(m.arrived).Bytes(m.trouble);
+    io.Ascending(m.arrived).Bytes(m.trouble).Last(m.of);
     io.Require(std::ranges::all_of(m.trouble, [](char c) { return c >= ' ' && c <= '~'; }));
   }
   bool operator==(const MemberNews&) const = default;

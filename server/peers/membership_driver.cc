@@ -183,8 +183,11 @@ void MembershipDriver::Stage(Now now) {
   wants_turn_ = false;
   membership_.roster().SetHoldsKeys(HoldsKeys());
   const bool changed = membership_.TakeChanged();
+  const bool is_full = node_.node().peers().status().IsFull(node_.options().self);
+  if (std::exchange(was_full_, is_full) && !is_full) stage_not_before_us_ = 0;
   held_back_ = changed && now.monotonic_us < stage_not_before_us_;
-  if (!changed || held_back_) return;
+  has_staged_ = changed && !held_back_;
+  if (!has_staged_) return;
   cluster::StageMembership(membership_.TakeState(), store_.engine());
   cluster::StageFormerMembers(membership_.agreed().former(), store_.engine());
   // What was promised has to outlive the machine.
@@ -208,10 +211,23 @@ cluster::Roster::Report MembershipDriver::ReportOf(Now now) {
     bytes_ = usage.bytes_on_disk > 0 ? usage.bytes_on_disk : usage.bytes_in_memory;
   }
   report.bytes = bytes_;
+  // Writes wait for the end of a hand-over, so another voter has to propose that.
+  if (now.monotonic_us < stage_not_before_us_ && report.trouble.empty() &&
+      membership_.agreed().has_record() &&
+      cluster::IsHandingOver(membership_.agreed().known().topology))
+    report.trouble = "it cannot store anything";
   return report;
 }
 
 bool MembershipDriver::Committed(bool committed, Now now) {
+  constexpr int64_t kStageAgainUs = 1'000'000;
+  if (!committed && has_staged_) stage_not_before_us_ = now.monotonic_us + kStageAgainUs;
+  if (const uint64_t changes = node_.node().peers().health().changes();
+      std::exchange(peer_changes_, changes) != changes)
+    TellWhoIsSilent();
+  // Writes wait for the proposer during a hand-over.
+  if (membership_.topology() != nullptr && cluster::IsHandingOver(*membership_.topology()))
+    node_.node().peers().Probe(membership_.roster().Proposer(), 0, now.monotonic_us);
   Roster::Report report = ReportOf(now);
   // What has been moved is told once it is here for good.
   if (!committed) report.arrived = arrived_;
@@ -219,8 +235,6 @@ bool MembershipDriver::Committed(bool committed, Now now) {
   membership_.roster().SetReport(report);
   for (const cluster::NodeId node : node_.node().TakeAhead())
     membership_.KnowsMore(node, now.monotonic_us);
-  constexpr int64_t kStageAgainUs = 1'000'000;
-  if (!committed) stage_not_before_us_ = now.monotonic_us + kStageAgainUs;
   membership_.Committed(committed && !held_back_);
   node_.node().gossip().SetEpoch(membership_.agreed().epoch());
   bool adopted = false;
@@ -239,7 +253,8 @@ void MembershipDriver::Carry(Membership::Output&& output, Now now) {
     const std::string bytes = cluster::EncodeRegisterMessage(talk->message);
     peers.Send(talk->to, cluster::RegisterTalk{bytes});
   } else if (const auto* const tell = std::get_if<Membership::Tell>(&output)) {
-    peers.Send(tell->to, tell->news);
+    if (!tell->news.of || peers.version().AllSpeak(cluster::kExactProtocol))
+      peers.Send(tell->to, tell->news);
   } else if (const auto* const passed = std::get_if<Membership::PassOn>(&output)) {
     const std::string bytes = cluster::EncodeJoin(passed->request, kBetweenMembers);
     peers.Send(passed->to, cluster::JoinTalk{bytes});

@@ -88,8 +88,11 @@ class MembershipDriver {
   std::vector<cluster::Membership::Ask> asks_;
   bool adopted_ = false;
   bool wants_turn_ = false;
-  bool held_back_ = false;  // what has changed is not in the turn's batch
+  bool held_back_ = false;   // what has changed is not in the turn's batch
+  bool has_staged_ = false;  // it is in that batch
+  bool was_full_ = false;
   int64_t stage_not_before_us_ = 0;
+  uint64_t peer_changes_ = 0;                // PeerHealth::changes() at the last commit
   std::vector<cluster::Partition> arrived_;  // as the last commit left it
   // How much the store takes, which costs something to find out, and when that is due again.
   uint64_t bytes_ = 0;

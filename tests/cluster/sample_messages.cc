@@ -122,6 +122,7 @@ std::vector<Message> SampleMessages() {
       Published{.shard = true, .channel = "news", .message = std::string_view("a\0b", 3)},
       Published{.shard = false, .channel = "", .message = ""},
       MemberNews{.epoch = 7, .holds_keys = true},
+      MemberNews{.epoch = 7, .of = NodeId{3}},
       MemberNews{.epoch = 7,
                  .drained = true,
                  .keys = 5,
@@ -249,7 +250,7 @@ std::vector<Message> SampleMessages() {
                .missing_receiver = {NodeId{4}},
                .without_vote = {0, 1023}},
       Standing{.sequence = 1, .is_exact = true, .without_way = {7, 8}, .lost_for_us = 250'000},
-      RollCall{},
+      RollCall{{NodeId{2}, NodeId{5}}},
       Forward{.arguments = {"incr", "k"}, .is_exact = true, .is_alone_in_line = true, .relays = 2},
       TellHorizons{{{3, {SomeReceived(), {}}}, {1023, {SomeReceived(), SomeReceived()}}}},
       Forward{

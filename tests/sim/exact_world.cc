@@ -123,7 +123,14 @@ class World {
                           .weight = random_.Percent(50) ? 1U : 1000U});
     clients_.Pass(kSecondUs / 2);
     cluster_.Operate(at, {.what = Node::Operate::What::kCommit});
-    clients_.Pass(Upto(2 * kSecondUs));
+    if (random_.Percent(50)) return clients_.Pass(Upto(2 * kSecondUs));
+    // The switch is short, so the fault is aimed at it.
+    const auto has_switched = [this](Host host) {
+      return cluster_.node(host).ring().IsSwitched(cluster::PartitionOfKey(tag_));
+    };
+    for (int i = 0; i < 2000 && std::ranges::none_of(Home(), has_switched); ++i)
+      clients_.Pass(1000);
+    clients_.Pass(Upto(5000));
   }
 
   // A node has just restarted, and a minority is paused. Each client that tracks a key is told when

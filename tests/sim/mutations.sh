@@ -18,7 +18,8 @@ test_of() {
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
-    hands-over-no-term | moves-home-at-once | amnesia) echo cluster TeamOfThree ;;
+    hands-over-no-term | moves-home-at-once | amnesia | keeps-revoked-grants) echo cluster TeamOfThree ;;
+    ignores-earlier-leases | forgets-leases-at-start) echo cluster LeaseOfCutOwner ;;
     skips-source) echo cluster Moves ;;
     oneside) echo cluster MovingWrite ;;
     forks) echo cluster Container ;;
@@ -47,8 +48,8 @@ look_in_seeds() {  # a mutation, and the options
     serves-previous-epoch | skips-switch | answers-the-dead) runs=('--small-moves --seeds 4000') ;;
     keeps-received-of-lost | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
       answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
-    nowait | forever | unread | grants-without-margin | ignores-earlier-leases | forgets-leases-at-start | \
-      keeps-revoked-grants | writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
+    nowait | forever | unread | grants-without-margin | \
+      writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
     merges-beside-log | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
     runs-before-caught-up) runs=('--model --nodes 3 --seeds 500') ;;
     shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;

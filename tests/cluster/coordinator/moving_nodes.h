@@ -207,6 +207,7 @@ class MovingNodes : public testing::Test {
   size_t messages_ = 0;
   // What nobody understands.
   std::function<bool(const Message&)> passes_over;
+  std::set<std::pair<size_t, size_t>> muted;   // the second does not hear the first
   std::function<void(size_t at)> after_input;  // is called before each commit
   uint64_t round = 0;                          // of moves, one after the other
   size_t bytes = 0;                            // that passed between nodes
@@ -230,7 +231,8 @@ class MovingNodes : public testing::Test {
     for (const NodeId to : std::vector<NodeId>(touched.begin(), touched.end())) {
       const std::string output = machine.node->peers().outbox().TakeOutput(to);
       const size_t other = static_cast<size_t>(to) - 1;
-      if (output.empty() || !node_runs(other) || IsCut(at, other)) continue;
+      if (output.empty() || !node_runs(other) || IsCut(at, other) || muted.contains({at, other}))
+        continue;
       said = true;
       bytes += output.size();
       if (cuts_at_message && !IsOfTeams(output) && messages_++ == *cuts_at_message) {

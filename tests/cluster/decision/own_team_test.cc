@@ -121,6 +121,18 @@ TEST_F(TeamOfThree, HandsOverOnlyToAnOwnerThatHasAllItsWrites) {
   EXPECT_EQ(ValueAt(kB, 1), "late");
 }
 
+TEST_F(TeamOfThree, HandsOverThroughAThirdMemberWhereALinkIsBroken) {
+  SetRing(State::kPrepare);
+  Run(kSecondUs);
+  muted = {{kA, kB}};
+  ASSERT_TRUE(BeginWrite(kA, 1, "late").has_value());
+  Settle();
+  SetRing(State::kSwitch);
+  Run(200'000);
+  EXPECT_TRUE(IsHandedOverTo(kB));
+  EXPECT_EQ(ValueAt(kB, 1), "late");
+}
+
 TEST_F(TeamOfThree, HandsOverItsTermThoughItHasDecidedNothing) {
   const Term term = TeamsOf(kA).TeamOf(Moving())->term();
   ASSERT_NE(term, kNoTerm);
@@ -130,6 +142,71 @@ TEST_F(TeamOfThree, HandsOverItsTermThoughItHasDecidedNothing) {
   Run(kSecondUs);
   ASSERT_TRUE(IsHandedOverTo(kB));
   EXPECT_GT(machines_[kB].store->promises().promised(Moving()), term);
+}
+
+// Y reads under a lease that only A has granted, and is then cut off.
+class LeaseOfCutOwner : public TeamOfThree {
+ protected:
+  LeaseOfCutOwner() {
+    Cut(kX, kY);
+    for (int i = 0; i < 25; ++i) {
+      YMayRead();
+      Run(20'000);
+    }
+    EXPECT_TRUE(YMayRead());
+    Cut(kA, kY);
+  }
+
+  bool YMayRead() { return TeamsOf(kY).MayRead(Moving(), now().monotonic_us); }
+
+  // Returns when `holder` has released its first entry, which Y does not have.
+  void AwaitRelease(size_t holder) {
+    const auto has_released = [&] {
+      const OwnTeam& team = *TeamsOf(holder).TeamOf(Moving());
+      return team.term() != kNoTerm && team.replica().has_ended_leases();
+    };
+    for (int i = 0; i < 50 && !has_released(); ++i) {
+      TeamsOf(holder).AwaitTerm(Moving(), now());
+      Run(20'000);
+    }
+    ASSERT_TRUE(has_released());
+  }
+};
+
+TEST_F(LeaseOfCutOwner, EndsBeforeASuccessorReleasesAnEntry) {
+  machines_[kA].node->peers().status().SetOwnPhase(PeerPhase::kStops);
+  machines_[kX].node->peers().status().SetPhase(IdOf(kA), PeerPhase::kStops);
+  AwaitRelease(kX);
+  EXPECT_FALSE(YMayRead());
+}
+
+TEST_F(LeaseOfCutOwner, EndsBeforeItsRestartedGrantorReleasesAnEntry) {
+  Stop(kA);
+  Start(kA, State::kBefore);
+  AwaitRelease(kA);
+  EXPECT_FALSE(YMayRead());
+}
+
+// With five owners, the grant that completes a majority can come after the holder's revocation.
+TEST_F(TeamOfThree, AGrantThatComesAfterTheRevocationGivesNoLease) {
+  std::vector<std::string> grants;
+  passes_over = [&](const Message& message) {
+    const auto* const talk = std::get_if<TeamTalk>(&message);
+    if (talk == nullptr) return false;
+    const TeamWord word = DecodeTeamMessage(talk->bytes).value().word;
+    const auto* const grant = std::get_if<LeaseGrant>(&word);
+    if (grant != nullptr && grant->is_of_holder) grants.emplace_back(talk->bytes);
+    return grant != nullptr;
+  };
+  EXPECT_FALSE(TeamsOf(kY).MayRead(Moving(), now().monotonic_us));
+  Run(20'000);
+  ASSERT_FALSE(grants.empty());
+  const OwnTeam& holder = *TeamsOf(kA).TeamOf(Moving());
+  std::string revocation;
+  AppendTeamMessage(holder.duties().team.owners, 1, RevokeLease{holder.term()}, revocation);
+  for (const std::string& bytes : {revocation, grants.back()})
+    machines_[kY].node->OnMessage(IdOf(kA), TeamTalk{.bytes = bytes}, now());
+  EXPECT_FALSE(TeamsOf(kY).MayRead(Moving(), now().monotonic_us));
 }
 
 }  // namespace

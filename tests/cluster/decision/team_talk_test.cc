@@ -28,7 +28,8 @@ std::vector<TeamWord> SampleWords() {
           RevokeLease{5},
           LeaseEnded{5, 1000},
           AskRelease{12},
-          ReleasedUpTo{12}};
+          ReleasedUpTo{12},
+          PassHandOver{kPeer, words}};
 }
 
 std::string Encoded(const TeamWord& word) {

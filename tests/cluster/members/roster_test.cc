@@ -34,5 +34,15 @@ TEST_F(RosterTest, AClusterIsKnownToBeEmptyOnlyWhenEveryMemberHasSaidSo) {
   EXPECT_TRUE(roster_.IsKnownEmpty());
 }
 
+TEST_F(RosterTest, NewsThatAThirdMemberPassesOnReplaceOnlyOlderNews) {
+  Link(kSecond, {.epoch = 2, .arrived = {4}});
+  Link(kThird);
+  roster_.SetNews(kThird, {.epoch = 2, .arrived = {4, 7}, .of = kSecond});
+  roster_.SetNews(kThird, {.epoch = 2, .arrived = {4}, .of = kSecond});
+  roster_.SetNews(kThird, {.epoch = 1, .arrived = {1, 4, 7}, .of = kSecond});
+  EXPECT_THAT(roster_.NewsOf(kSecond)->arrived, testing::ElementsAre(4, 7));
+  EXPECT_TRUE(roster_.NewsOf(kThird)->arrived.empty());
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::roster_test
