@@ -204,6 +204,7 @@ STEPS ?= 300
 # --order, --spanning: blocks on keys of one team, and of several, under faults that follow each other;
 # --tags: the same while tag rules change;
 # --exact: plain reads and writes, which are exact or counted as sloppy; --upgrade: beside the previous protocol;
+# --pipelines: the order of a connection, and blocks and reads over teams;
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)

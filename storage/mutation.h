@@ -89,7 +89,7 @@ enum class Mutation : uint8_t {
   kTakesTokensFromClock,  // L6: a token is the time of the decider's clock
   kKeepsReceivedOfLost,   // R5: writes that a damaged disk has lost still count as received
   kKeepsBorrowed,         // a node keeps the records that it has borrowed for one command
-  kIgnoresWatch,          // a transaction that runs command by command looks at no watched key
+  kIgnoresWatch,          // a transaction on several teams looks at no watched key
   kBelievesOldHints,      // R14: a read shows what a stand-in holds and the owners have forgotten
   kCountsBlankStandIns,   // R14: an update rests on a stand-in that knows nothing of the key
   kAnswersWithoutSession,  // P10: a read may lack what its connection has seen
@@ -153,6 +153,16 @@ enum class Mutation : uint8_t {
   kHidesByOwnClock,         // E5: an owner shows an expiry that is in no entry
   kSloppyWithoutRelay,      // E3: only a direct way to a majority counts
   kSloppyAtOnce,            // E3: a gateway does not wait for a majority
+  kSkipsValidation,         // E7: a read of several teams is not confirmed
+  kPassesOldIntent,         // E7: time alone lets commands pass an intent
+  kListsWithoutPattern,     // E7: a block lists keys, and holds no pattern key
+  kOrdersNoTeams,           // E9: calls of different teams overlap
+  kOvertakesRefused,        // E9: a call runs behind one that was refused
+  kOvertakesWaiting,        // E9: a call runs before one that waits
+  kFollowsAcrossTerms,      // E9: a call runs in a later term than the one before it
+  kResendsBehindLater,      // E9: a call goes again though a later one may have run
+  kBatchOvertakes,          // E9: a batch begins while calls are under way
+  kReleasesApart,           // E9: the teams of one holder release in any order
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -296,6 +306,16 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "hides-by-own-clock",
     "sloppy-without-relay",
     "sloppy-at-once",
+    "skips-validation",
+    "passes-old-intent",
+    "lists-without-pattern",
+    "orders-no-teams",
+    "overtakes-refused",
+    "overtakes-waiting",
+    "follows-across-terms",
+    "resends-behind-later",
+    "batch-overtakes",
+    "releases-apart",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

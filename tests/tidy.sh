@@ -32,6 +32,7 @@ numbers-by-from-chars%^(resp|storage|cluster|server)/%^server/text/text\.cc%[^_a
 no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](strcpy|strcat|sprintf|vsprintf|gets)\(
 clang-refuses-stable-algorithms%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(stable_sort|stable_partition|inplace_merge)\(
 no-code-for-release-0.3%^(storage|cluster|server)/%-%Release03|release_03|MaySpan\(
+one-way-for-each-command%^(cluster|server)/.*\.(cc|h)$%-%UpdatingKeys|KeyLines|ScriptChain|are_calm|KeepOrderBehind|PendingExec|IsAllWellAtHome|TakeFromStream
 one-place-chooses-the-way%^server/%^server/calls/(call_plan|router|cluster_calls)\.cc%CallWay::
 the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=|[cC]ommand [=!]= &k
 no-leftovers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(^|[^A-Za-z_])(TODO|FIXME|XXX|HACK)([^A-Za-z_]|$)
@@ -122,7 +123,8 @@ numbers-by-from-chars%server/x.cc%int n = atoi(text);
 no-unsafe-strings%server/x.cc%  strcpy(to, from);
 clang-refuses-stable-algorithms%cluster/x.cc%  std::ranges::stable_sort(teams);
 no-code-for-release-0.3%cluster/x.cc%  if (peer.IsOfRelease03()) return;
-one-place-chooses-the-way%server/x.cc%  plan.way = CallWay::kByKey;
+one-way-for-each-command%server/x.cc%  if (routing.IsAllWellAtHome()) return;
+one-place-chooses-the-way%server/x.cc%  plan.way = CallWay::kByTeam;
 the-row-knows-the-command%server/x.cc%  if (command.name == "set") return;
 no-leftovers%server/x.cc%// TODO finish
 tests-do-not-sleep%tests/server/x.cc%std::this_thread::sleep_for(1s);

@@ -44,6 +44,7 @@ Node::Node(Replica& store, Ring ring, const Options& options)
 Node::~Node() = default;
 
 void Node::StoreProtocol() {
+  store_.SetMembersExact(peers_.version().AllSpeak(kExactProtocol));
   const Protocol common = peers_.version().common();
   if (common == stored_protocol_ || ring_.members().size() == 1) return;
   stored_protocol_ = common;

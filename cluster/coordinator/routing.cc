@@ -63,12 +63,6 @@ bool Routing::AreOfOneTeam(std::string_view key, std::string_view other) const {
   return parts_.joins_slots && HaveOneTeam(PartitionOfKey(key), PartitionOfKey(other));
 }
 
-bool Routing::IsAllWellAtHome() const {
-  return ring_.is_home() && std::ranges::all_of(ring_.near(), [this](NodeId node) {
-           return ring_.IsGone(node) || (Serves(node) && !IsFull(node));
-         });
-}
-
 bool Routing::HaveOneTeam(Partition one, Partition another) const {
   return ring_.teams().AreOfOne(one, another) &&
          (!ring_.has_regions() || ring_.home_region().teams.AreOfOne(one, another));

@@ -75,8 +75,6 @@ class Routing {
   bool IsOneTeam() const;
   // As AreOfOneTeam, but whatever `joins_slots` says.
   bool HaveOneTeam(Partition one, Partition another) const;
-  // Whether this node is in the home, and all members there serve.
-  bool IsAllWellAtHome() const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
   bool IsFull(NodeId node) const { return peers_.status().IsFull(node); }

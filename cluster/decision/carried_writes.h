@@ -30,6 +30,8 @@ class CarriedWrites {
   // Whether a write that began before `id` has no outcome yet.
   bool HasWriteBefore(RequestId id) const;
 
+  // Whether writes of a term that has ended still wait for its leases.
+  bool has_ending() const { return !ending_.empty(); }
   bool has_entries() const { return !entries_.empty(); }
 
   // These two keep the set of linked followers. The log sends entries to those only.

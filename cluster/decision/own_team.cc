@@ -330,8 +330,8 @@ void OwnTeam::Resign() {
 // After a failed commit the disk does not know what the majority has applied.
 void OwnTeam::EndOffice(LogIndex stored) {
   if (!office_) return;
-  carried_.End(stored == UINT64_MAX ? releases_->by_majority() : 0, releases_->leases_end_us(),
-               stored, Owing());
+  const LogIndex lasting = std::min(releases_->by_majority(), office_->last_free);
+  carried_.End(stored == UINT64_MAX ? lasting : 0, releases_->leases_end_us(), stored, Owing());
   WakeAt(0);
   office_.reset();
   releases_.reset();
@@ -581,13 +581,21 @@ void OwnTeam::TellHoldings() {
 
 // ---- the end of a turn
 
-bool OwnTeam::Stage(Time now) {
+bool OwnTeam::IsReleasableOrOver(Term of_term, LogIndex index, Time now) {
+  if (of_term != term()) return !carried_.has_ending();
+  replica_.EndEntry(now);
+  return index <= releases_->Advance(replica_.log(), now.monotonic_us);
+}
+
+bool OwnTeam::Stage(LogIndex last_free, Time now) {
   now_ = now;
   replica_.EndEntry(now);
   if (office_) {
     TeamLog& log = replica_.log();
     office_->has_had_turn |= replica_.is_established();
-    const LogIndex released = releases_->Advance(log, now.monotonic_us);
+    office_->last_free = last_free;
+    const LogIndex released = std::max(
+        std::min(releases_->Advance(log, now.monotonic_us), last_free), log.state().log.start);
     WakeAt(releases_->next_us());
     log.Release(released);
     carried_.Release(released, log.state().log);

@@ -106,7 +106,10 @@ class OwnTeam {
 
   // ---- the end of a turn
 
-  bool Stage(Time now);
+  // Whether the entry could be released now, or its term has ended and its writes have an outcome.
+  bool IsReleasableOrOver(Term of_term, LogIndex index, Time now);
+  // No entry behind `last_free` is released.
+  bool Stage(LogIndex last_free, Time now);
   void Committed(bool committed, Time now);
 
  private:
@@ -118,6 +121,7 @@ class OwnTeam {
     bool needs_new_term = false;
     bool is_exact = false;  // all members spoke kExactProtocol when the term began
     LogIndex by_majority = 0;
+    LogIndex last_free = UINT64_MAX;  // as at the last Stage
     // Since when this node has waited for a majority to apply the next entry; 0 if it has all.
     int64_t waits_since_us = 0;
     // When a coordinator that has to resign stops waiting for its decisions; otherwise 0.

@@ -102,6 +102,7 @@ void Teams::RingChanged(bool in_cluster, Time now) {
     }
     at->second->Resign();
     at->second->EndWrites();
+    release_order_.Forget(*at->second);
     dissolved_[at->first] = {std::move(at->second), may_come_again(at->first)};
     at = teams_.erase(at);
   }
@@ -160,6 +161,11 @@ bool Teams::Holds(Partition partition, Term term) const {
   const OwnTeam* const team = of_partition_[partition];
   return team != nullptr && team->term() == term && team->MayDecide(partition) &&
          context_.store.vnodes().losses() == losses_;
+}
+
+Term Teams::HeldTerm(Partition partition) const {
+  const OwnTeam* const team = of_partition_[partition];
+  return team != nullptr && team->MayDecide(partition) ? team->term() : kNoTerm;
 }
 
 bool Teams::IsCurrent(Partition partition, const Levels& levels) {
@@ -379,10 +385,14 @@ void Teams::BeforeCommit(Time now) {
   FollowLosses(now);
   for (OwnTeam* const team : open_) Touch(*team);
   for (const auto& [id, ended] : dissolved_) ended.first->replica().Dissolve(ended.second);
-  bool may_have_other_votes = false;
+  if (!release_order_.empty()) release_order_.ForEachTeam([this](OwnTeam& team) { Touch(team); });
   for (OwnTeam* const team : touched_) {
     if (team->term() != kNoTerm) team->Advance(now);
-    team->Stage(now);
+  }
+  release_order_.EndTies(now);
+  bool may_have_other_votes = false;
+  for (OwnTeam* const team : touched_) {
+    team->Stage(release_order_.LastFreeOf(*team), now);
     next_us_ = std::min(next_us_, team->next_us());
     may_have_other_votes |= team->replica().log().state().has_lost_data;
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/decision/hand_over.h"
+#include "cluster/decision/release_order.h"
 
 namespace cartwheel::cluster {
 
@@ -76,6 +77,12 @@ class Teams final : private MergeWatcher {
   void Add(Partition partition, const LoggedChange& change, Time now);
   bool Carries(Partition partition, NodeId node) const;
   bool CarriesToAll(Partition partition);
+  // Returns the term under which this node may decide on the partition, or kNoTerm.
+  Term HeldTerm(Partition partition) const;
+  // See ReleaseOrder::Add. This node must hold the terms of both partitions.
+  void OrderReleases(Partition earlier, Partition later) {
+    release_order_.Add(At(earlier), At(later));
+  }
   // Whether a logged write that began before `id` has no outcome yet.
   bool HasWriteBefore(RequestId id) const;
   // Returns what has become of the logged writes. The caller removes the news that it has handled.
@@ -168,6 +175,7 @@ class Teams final : private MergeWatcher {
   std::map<TeamId, std::pair<std::unique_ptr<OwnTeam>, bool>> dissolved_;
   std::vector<OwnTeam*> touched_;  // the teams that may have changed in this turn
   std::vector<OwnTeam*> open_;     // the teams that had open keys after the last commit
+  ReleaseOrder release_order_;
   PartitionSet without_vote_;
   uint64_t losses_ = 0;  // the value of Vnodes::losses() on which the teams have last acted
   uint64_t peer_changes_ = 0;

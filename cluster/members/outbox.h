@@ -107,6 +107,13 @@ class Outbox {
     const Queue* const queue = queues_.Find(node);
     return queue != nullptr && HasRoom(*queue);
   }
+  // Whether so much waits for the peer that no commands or replies should be added. That is so long
+  // before HasRoom is false.
+  bool IsCongested(NodeId node) const {
+    const Queue* const queue = queues_.Find(node);
+    return queue != nullptr && queue->linked &&
+           queue->backlog + queue->output.size() > max_backlog_bytes_ / 4;
+  }
 
  private:
   static constexpr size_t kLargeFrameBytes = 4UL << 20;

@@ -54,8 +54,11 @@ std::optional<std::string_view> PatternIn(std::string_view key);
 // What an owner knows of the intents on a key. The greater value says more.
 enum class IntentState : uint8_t {
   kNone,
-  kOverdue,  // its block has not ended within the deadline, so only decisions still heed it
+  // A team of its block is cut off, and the block's writes all merge. So reads and writes that
+  // merge go on beside it, as sloppy commands.
+  kPassable,
   kPending,
+  kStranded,  // a team of its block is cut off, so the commands on its key are refused
 };
 
 }  // namespace cartwheel::cluster

@@ -1,11 +1,25 @@
 #include "cluster/record/container_digest.h"
 
+#include <algorithm>
+
 #include <xxhash.h>
 
 #include "cluster/record/container_codec.h"
 #include "cluster/record/shown_value.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+void DropResetCounts(Container& container) {
+  const auto is_reset = [](const Counter::Entry& entry) { return !entry.IsLive(); };
+  container.counter.ForgetIf(is_reset);
+  auto& counters = container.element_counters;
+  for (ElementCounter& each : counters) each.counter.ForgetIf(is_reset);
+  const auto is_empty = [](const ElementCounter& each) { return each.counter.entries().empty(); };
+  counters.erase(std::remove_if(counters.begin(), counters.end(), is_empty), counters.end());
+}
+
+}  // namespace
 
 ContainerDigest DigestOf(const Container& container, std::string& scratch) {
   scratch.clear();
@@ -14,7 +28,7 @@ ContainerDigest DigestOf(const Container& container, std::string& scratch) {
   return {hash.low64, hash.high64};
 }
 
-std::string StateOf(const Container& container, int64_t now_ms, uint64_t of_pages) {
+std::string StateOf(const Container& container, int64_t now_ms, bool only_live, uint64_t of_pages) {
   std::string text;
   const bool is_shown = ShownValue(container, now_ms, text).has_value();
   Container known;
@@ -23,6 +37,7 @@ std::string StateOf(const Container& container, int64_t now_ms, uint64_t of_page
     known.counter = container.counter;
     known.elements = container.elements;
     known.element_counters = container.element_counters;
+    if (only_live) DropResetCounts(known);
   } else {
     known.context = container.context;
   }

@@ -26,6 +26,10 @@ ContainerDigest DigestOf(const Container& container, std::string& scratch);
 // and when the key expires. While the key exists, they do not change if only its context grows, as
 // when the replica learns of writes that are already replaced. For a root whose pages are shown
 // (ShowsPages), `of_pages` is the DigestOfLive of all these pages.
-std::string StateOf(const Container& container, int64_t now_ms, uint64_t of_pages = 0);
+//
+// Owners forget the counts that are reset at different times, so `only_live` leaves them out.
+// Members of release 0.4 do not.
+std::string StateOf(const Container& container, int64_t now_ms, bool only_live,
+                    uint64_t of_pages = 0);
 
 }  // namespace cartwheel::cluster

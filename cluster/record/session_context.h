@@ -47,16 +47,6 @@ class SessionContext {
   OwnWrites& writes() { return writes_; }
   const OwnWrites& writes() const { return writes_; }
 
-  // The partitions in which the connection has reads under way that ask other owners. Those reads
-  // may show more than this replica has, so later reads in these partitions have to ask too.
-  struct Asking {
-    PartitionSet partitions;
-    bool keeps_from_reading_alone = false;
-  };
-  std::optional<Asking>& asking() { return asking_; }
-  bool is_asking() const { return asking_.has_value(); }
-  bool IsAsking(Partition partition) const { return asking_ && asking_->partitions[partition]; }
-
  private:
   using Place = uint16_t;
   // The entries form a circular list in the order of their last use. Entry 0 holds no key: its
@@ -82,7 +72,6 @@ class SessionContext {
   boost::unordered_flat_map<uint64_t, Place> places_;
   size_t key_bytes_ = 0;
   OwnWrites writes_;
-  std::optional<Asking> asking_;
 };
 
 }  // namespace cartwheel::cluster

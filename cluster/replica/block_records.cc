@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "storage/check.h"
+#include "storage/mutation.h"
+
 namespace cartwheel::cluster {
 
 // The stored list has each name as a key of the keyspace kMeta, without a value.
@@ -54,6 +57,12 @@ void BlockRecords::Beat() {
   ++changes_;
 }
 
+void BlockRecords::SetState(std::string_view name, IntentState state) {
+  const auto found = records_.find(name);
+  storage::Check(found != records_.end() && state != IntentState::kNone, "an intent is listed");
+  changes_ += std::exchange(found->second.state, state) == state ? 0 : 1;
+}
+
 void BlockRecords::SetRegion(std::string_view name, bool is_home) {
   own_scope_ = ScopeOfRegion(name);
   is_home_ = is_home;
@@ -64,8 +73,9 @@ IntentState BlockRecords::FindIntent(const KeyRef& ref) const {
   IntentState state = IntentState::kNone;
   for (auto [at, end] = intents_.equal_range({ref.database, ref.key}); at != end; ++at) {
     if (!IsInScope(at->second->name.scope)) continue;
-    if (at->second->beats < kBeatsInDeadline) return IntentState::kPending;
-    state = IntentState::kOverdue;
+    const bool is_too_old =
+        IsPlanted(Mutation::kPassesOldIntent) && at->second->beats >= kBeatsInDeadline;
+    state = std::max(state, is_too_old ? IntentState::kPassable : at->second->state);
   }
   return state;
 }

@@ -18,12 +18,13 @@ namespace cartwheel::cluster {
 
 class BlockRecords {
  public:
-  // Ages are counted in beats, and not by a clock. So a long turn makes no intent overdue.
+  // Ages are counted in beats, and not by a clock. So a long turn makes no record old.
   static constexpr uint32_t kBeatsInDeadline = 10;
 
   struct Listed {
     BlockRecordName name;
     uint32_t beats = 0;  // since this process has learnt of the record
+    IntentState state = IntentState::kPending;
   };
   using ByName = std::map<std::string, Listed, std::less<>>;
 
@@ -37,6 +38,8 @@ class BlockRecords {
   // Reads the stored list again, as after a failed commit.
   void Load();
   void Beat();
+  // Only an intent's block ends it. Whoever knows which teams are cut off says how it stands.
+  void SetState(std::string_view name, IntentState state);
 
   // The records of other regions' blocks are replicated here too, but mean nothing.
   void SetRegion(std::string_view name, bool is_home);
@@ -49,7 +52,7 @@ class BlockRecords {
     return intents_.empty() ? IntentState::kNone : FindIntent(ref);
   }
   const ByName& all() const { return records_; }
-  // Grows whenever a pending intent may have ended.
+  // Grows whenever an intent may have ended, or has another state.
   uint64_t changes() const { return changes_; }
 
  private:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <xxhash.h>
+
 #include "cluster/record/container_codec.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
@@ -142,6 +144,17 @@ size_t Replica::RecordBytes(const KeyRef& ref) {
   EncodeStoreKey(ref, loaded_.record.store_key);
   const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
   return record ? record->size() : 0;
+}
+
+// A write gives the record a new dot. But it need not change the root of a large collection, and a
+// deletion may be forgotten. The partition's last receipt stands for such keys.
+uint64_t Replica::VersionOf(const KeyRef& ref) {
+  EncodeStoreKey(ref, loaded_.record.store_key);
+  const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
+  const bool shows_writes = record && !(pages().has_any() && pages().Find(ref) != nullptr);
+  const std::string_view bytes = record ? *record : std::string_view(loaded_.record.store_key);
+  return XXH3_64bits_withSeed(bytes.data(), bytes.size(),
+                              shows_writes ? 0 : vnodes().LastReceiptOf(PartitionOfKey(ref.key)));
 }
 
 bool Replica::IsDamaged(const KeyRef& ref) {

@@ -132,6 +132,12 @@ class Replica {
   bool EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out);
   // Returns the size of the key's record in bytes, without any pages, or 0 if there is no record.
   size_t RecordBytes(const KeyRef& ref);
+  // Returns a number that is another one after each write of the key to this replica. It may also
+  // change without such a write.
+  uint64_t VersionOf(const KeyRef& ref);
+  // Whether all members speak kExactProtocol, which StateOf has to know.
+  bool are_members_exact() const { return are_members_exact_; }
+  void SetMembersExact(bool are_exact) { are_members_exact_ = are_exact; }
   // Whether the key's record is damaged, or may stand under a damaged store key.
   bool IsDamaged(const KeyRef& ref);
   // Returns false if a quick look shows that no value of the key has an expiry.
@@ -258,6 +264,7 @@ class Replica {
   // The values, as text, of the counters that were read since the last Commit. The results of Load
   // point into these strings.
   std::deque<std::string> texts_;
+  bool are_members_exact_ = true;
 };
 
 }  // namespace cartwheel::cluster

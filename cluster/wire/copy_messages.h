@@ -115,13 +115,13 @@ struct ReadReply {
 
   static void Fields(auto& io, auto& m) {
     bool has_container = m.container && !m.as_known;
-    bool is_pending = m.intent == IntentState::kPending;
-    bool is_overdue = m.intent == IntentState::kOverdue;
-    io.U64(m.id).Value(m.refusal).Bits(m.complete, is_overdue, is_pending);
-    io.Require(!is_pending || !is_overdue);
-    io.Set(m.intent, is_pending   ? IntentState::kPending
-                     : is_overdue ? IntentState::kOverdue
-                                  : IntentState::kNone);
+    bool is_pending = m.intent >= IntentState::kPending;
+    bool is_passable = m.intent == IntentState::kPassable;
+    io.U64(m.id).Value(m.refusal).Bits(m.complete, is_passable, is_pending);
+    io.Require(!is_pending || !is_passable);
+    io.Set(m.intent, is_pending    ? IntentState::kPending
+                     : is_passable ? IntentState::kPassable
+                                   : IntentState::kNone);
     io.U64(m.actor).List(m.received);
     io.Bits(m.as_known, has_container).Require(!m.as_known || !has_container);
     io.If(has_container, m.container, [&](auto& container) { io.Value(container); });

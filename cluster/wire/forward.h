@@ -46,6 +46,16 @@ struct SeenOfKeys {
   bool operator==(const SeenOfKeys&) const = default;
 };
 
+// The place of a command in a *line*: a connection's unanswered commands to one team. The receiver
+// runs a command only after the one before it.
+struct LinePlace {
+  uint64_t line = 0;    // 0 if the command is in none
+  uint64_t number = 0;  // of this command, and not 0
+  uint64_t before = 0;  // the number of the one before it; 0 begins the line anew
+
+  bool operator==(const LinePlace&) const = default;
+};
+
 // A client's command, which its gateway sends to the coordinator.
 //
 // If no reply comes, the gateway finally answers its client with an error. A command that ran after
@@ -68,18 +78,20 @@ struct Forward {
   // For a script, the ACL user with whose rights it runs. It is empty if that user may do
   // everything.
   std::optional<std::string_view> user{};
-  // Whether an earlier command of the same client has to run first: a write of the key, or the
-  // script before this one in its chain. It is never set together with `user`.
+  // A gateway of release 0.4 says so that its earlier writes have to run first. It is never set
+  // together with `user`.
   bool follows = false;
   // The time that the versions of a plain SET get, by which the gateway knows these versions. It is
   // never set together with `user`.
   Hlc stamp{};
   // Whether the command needs a lease or the term of its team. Otherwise it is sloppy.
   bool is_exact = false;
-  // Whether the sender holds the client's later writes of the key back until this one is answered.
-  // The receiver may then refuse the command at once.
-  bool is_alone_in_line = false;
+  // Whether the sender has looked for the command's way, and looks again if it is refused.
+  bool is_relayed = false;
   uint8_t relays = 0;  // how many nodes have passed the command on for its gateway
+  // These two are set only together with `is_exact`.
+  LinePlace place{};
+  bool wants_version = false;  // in the summary of the reply
 
   static constexpr uint8_t kMostRelays = 2;
 
@@ -100,14 +112,19 @@ struct Forward {
     bool has_named = !m.session.named.empty();
     bool once = m.relays == 1;
     bool twice = m.relays == 2;
-    io.LastBits(has_user, follows, has_stamp, has_named, m.is_exact, m.is_alone_in_line, once,
-                twice);
+    io.LastBits(has_user, follows, has_stamp, has_named, m.is_exact, m.is_relayed, once, twice);
     io.Set(m.follows, follows).Require(!once || !twice).Set(m.relays, twice ? 2 : once ? 1 : 0);
     io.Require(!has_user || (!follows && !has_stamp));
     io.If(has_user, m.user, [&](auto& user) { io.Bytes(user); });
     io.If(has_stamp, m.stamp.bits,
           [&](auto& bits) { io.U64(bits).Require(bits != 0 && bits <= kMaxDotNumber); });
     SeenOfKeys::NamedFields(io, has_named, m.session.named);
+    if (io.Continues(m.place.line != 0 || m.wants_version)) {
+      io.Varint(m.place.line).Varint(m.place.number).Varint(m.place.before).Bits(m.wants_version);
+      io.Require(m.is_exact && (m.place.line != 0 || m.wants_version));
+    } else {
+      io.Set(m.place, LinePlace{}).Set(m.wants_version, false);
+    }
   }
   bool operator==(const Forward&) const = default;
 };
@@ -136,6 +153,8 @@ inline constexpr Status kLastStatus = Status::kSpans;
 struct ReplySummary {
   Status status = Status::kDone;
   int64_t integer = 0;  // the reply, if that is an integer
+  // Of an exact read that was asked for it: the sum of Replica::VersionOf of its keys. Otherwise 0.
+  uint64_t version = 0;
 
   bool is_error() const { return status >= Status::kError; }
   bool may_have_written() const { return !is_error() || status == Status::kUncertain; }
@@ -152,7 +171,12 @@ struct ForwardReply {
   static void Fields(auto& io, auto& m) {
     io.U64(m.sequence).Value(m.seen.of_only_key).Writes(m.writes).Bytes(m.reply);
     io.U8(m.summary.status).Require(m.summary.status <= kLastStatus).Varint(m.summary.integer);
-    SeenOfKeys::NamedFields(io, io.Continues(!m.seen.named.empty()), m.seen.named);
+    const auto has_more = [&m] { return !m.seen.named.empty() || m.summary.version != 0; };
+    const bool continues = io.Continues(has_more());
+    io.If(continues, m.seen.named, [&](auto& list) { io.List(list, SeenOfKeys::kMostNamed); });
+    io.If(io.Continues(m.summary.version != 0), m.summary.version,
+          [&](auto& version) { io.U64(version).Require(version != 0); });
+    io.Require(continues == has_more());
   }
   bool operator==(const ForwardReply&) const = default;
 };

@@ -141,9 +141,9 @@ void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
   }
   const KeyView& view = blocks_.view();
   const auto changes = view.has_changes() ? view.changes() : std::vector<KeyView::Changed>();
-  const auto logged = coordinator.EndBlock(call, std::move(ended.reply), changes, view.notices(),
-                                           ended.undeclared, time);
-  if (logged) cluster_->NoteBlockHasRun(*logged);
+  coordinator.EndBlock(call, std::move(ended.reply), changes, view.notices(), ended.undeclared,
+                       time);
+  cluster_->TakeRuns();
   blocks_.ForgetView();
   blocks_.Publish(now);
 }

@@ -1,37 +1,45 @@
 #include "server/blocks/transactions.h"
 
 #include <algorithm>
-#include <map>
-#include <memory>
 #include <string>
 #include <utility>
 
-#include "cluster/base/slot.h"
 #include "server/invoke/select.h"
 #include "server/peers/cluster_errors.h"
-#include "storage/mutation.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 namespace {
+
+constexpr std::string_view kTooLongTransaction =
+    "EXECABORT Transaction discarded because of: in a cluster its commands can have 1 GiB";
 
 bool RunsOnAnyNode(const Command& command) {
   return command.parse != nullptr ? !command.HasTrait(kNeedsReplica)
                                   : command.HasTrait(kRunsOnAnyNode);
 }
 
-// A single command is atomic by itself, unless it is a plain read of several teams.
-bool IsAtomicWithoutBlock(const ForwardedTransaction& transaction,
-                          const cluster::Routing& routing) {
-  if (transaction.commands.size() != 1) return transaction.commands.empty();
-  if (routing.IsOneTeam()) return true;
-  const Args args = transaction.commands[0];
-  const Command& command = *FindByArgs(args);
-  if (!command.HasFlag(kReadOnly) || IsBlock(command)) return true;
-  std::vector<size_t> indexes;
-  KeyIndexesOf(command, args, indexes);
-  return !FindsKeys(command, args) && std::ranges::all_of(indexes, [&](size_t index) {
-    return routing.AreOfOneTeam(args[indexes[0]], args[index]);
-  });
+bool IsFlush(const Command& command) {
+  return command.walk == WalkKind::kFlushDb || command.walk == WalkKind::kFlushAll;
+}
+
+bool IsOnData(const Command& command) {
+  return command.HasFlag(kWrite | kReadOnly) || command.parse != nullptr || IsBlock(command);
+}
+
+// A single command is atomic by itself, unless it lists the keys of several teams.
+bool NeedsBlock(const ForwardedTransaction& block, size_t on_data,
+                const cluster::Routing& routing) {
+  if (!block.watched.empty() || on_data > 1) return true;
+  return !block.commands.empty() && !routing.IsOneTeam() &&
+         FindByArgs(block.commands[0])->HasTrait(kListsKeys);
+}
+
+std::string NotOneBlock(const QueuedCommand& obstacle) {
+  const std::string name(obstacle.levels ? "dyn.quorum" : obstacle.command->name);
+  return "EXECABORT Transaction discarded because of: in a cluster no command on keys can follow "
+         "'" +
+         name + "' in a transaction; send that one before MULTI or after EXEC";
 }
 
 }  // namespace
@@ -55,29 +63,30 @@ void Transactions::Exec(Session& session, Now now) {
     if (command.HasFlag(kReadOnly) || IsBlock(command))
       clients_.tracking().NoteRead(session, command, queue[i].views());
   }
-  if (cluster_ == nullptr || !AskCoordinators(session, queue, std::move(watched), now))
-    BeginOneByOne(session, std::move(queue), now);
+  cluster_ == nullptr ? BeginOneByOne(session, std::move(queue), now)
+                      : ExecInCluster(session, std::move(queue), watched, now);
 }
 
 // ---- in a cluster, as one block
 
-// Sends the transaction as one block, or has its watched keys checked. Returns false, and leaves
-// `queue` alone, if the commands can run one by one at once.
-bool Transactions::AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
-                                   std::vector<WatchedKey> watched, Now now) {
-  const ReplyId first_reply = session.replies.last_id() + 1;
-  const bool is_one_block =
-      BeginBlock(session, queue, watched, FindCommand(kTransactionBlock.name), now);
-  if (!is_one_block && (watched.empty() || IsPlanted(Mutation::kIgnoresWatch))) return false;
-  if (watched.empty() && in_block_.size() == queue.size()) return true;
-  session.exec.pending =
-      std::make_unique<PendingExec>(PendingExec{.stage = PendingExec::Stage::kAsOneBlock,
-                                                .first_reply = first_reply,
-                                                .queue = std::move(queue),
-                                                .watched = std::move(watched),
-                                                .in_block = in_block_});
-  is_one_block ? cluster_->AwaitAll(session) : CompareWatched(session, now);
-  return true;
+void Transactions::ExecInCluster(Session& session, std::vector<QueuedCommand> queue,
+                                 std::span<const WatchedKey> watched, Now now) {
+  Sorted sorted = Sort(session, queue);
+  for (const WatchedKey& key : watched)
+    sorted.block.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
+  if (!NeedsBlock(sorted.block, sorted.on_data, cluster_->routing()))
+    return BeginOneByOne(session, std::move(queue), now);
+  if (sorted.obstacle != nullptr) return session.writer().Error(NotOneBlock(*sorted.obstacle));
+  if (!BeginBlock(session, queue, sorted, now))
+    return BeginOneByOne(session, std::move(queue), now);
+  if (sorted.in_block.size() == queue.size()) return;
+  RunningExec& exec = session.exec;
+  storage::Check(!exec.is_unfinished(), "a client runs one EXEC at a time");
+  exec.block = session.replies.last_id();
+  exec.in_block = std::move(sorted.in_block);
+  exec.queue = std::move(queue);
+  exec.begun = 0;
+  cluster_->AwaitAll(session);
 }
 
 Transactions::Place Transactions::PlaceOf(const Session& session, const QueuedCommand& queued,
@@ -89,85 +98,87 @@ Transactions::Place Transactions::PlaceOf(const Session& session, const QueuedCo
   const User& user = *session.user;
   if (user.Check(command, args, selected) || !user.DeniedOptionOf(command, args, selected).empty())
     return user.LimitsDatabases() ? Place::kEndsBlock : Place::kAfterBlock;
-  if (FindsKeys(command, args) || command.HasTrait(kSelects) || RunsOnAnyNode(command))
+  if (FindsKeys(command, args) || IsFlush(command) || command.HasTrait(kSelects) ||
+      RunsOnAnyNode(command))
     return Place::kInBlock;
   const bool keeps_order = command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kNeedsReplica) ||
                            command.HasTrait(kAffectsLater);
   return keeps_order ? Place::kEndsBlock : Place::kAfterBlock;
 }
 
-void Transactions::FillBlock(const Session& session, std::span<const QueuedCommand> queue,
-                             ForwardedTransaction& transaction) {
-  in_block_.clear();
-  transaction.commands.reserve(queue.size());
+Transactions::Sorted Transactions::Sort(const Session& session,
+                                        std::span<const QueuedCommand> queue) {
+  Sorted sorted;
+  sorted.block.commands.reserve(queue.size());
+  sorted.in_block.reserve(queue.size());
   cluster::Database selected = session.database;
+  const QueuedCommand* end = nullptr;
   for (size_t i = 0; i < queue.size(); ++i) {
+    const Command& command = *queue[i].command;
     std::vector<std::string_view> args = queue[i].views();
-    const Place place = PlaceOf(session, queue[i], args, selected);
-    if (place == Place::kEndsBlock) return;
-    if (place == Place::kAfterBlock) continue;
-    if (queue[i].command->HasTrait(kSelects))
-      selected = ParseSelect(args, config_).value_or(selected);
-    scripts_.NameAsText(*queue[i].command, args);
-    transaction.commands.push_back(std::move(args));
-    in_block_.push_back(i);
+    const Place place =
+        end != nullptr ? Place::kEndsBlock : PlaceOf(session, queue[i], args, selected);
+    if (place == Place::kEndsBlock) {
+      sorted.on_data += IsOnData(command) ? 1 : 0;
+      if (IsOnData(command)) sorted.obstacle = end;
+      if (end == nullptr) end = &queue[i];
+    }
+    if (place != Place::kInBlock) continue;
+    if (command.HasTrait(kSelects)) selected = ParseSelect(args, config_).value_or(selected);
+    scripts_.NameAsText(command, args);
+    sorted.block.commands.push_back(std::move(args));
+    sorted.in_block.push_back(i);
+    ++sorted.on_data;
   }
+  return sorted;
 }
 
-// Sends the watched keys and the commands that can travel as one atomic block. Returns false, and
-// sends nothing, if they need no block, or if their keys do not allow one.
+// Sends the watched keys and the commands as one atomic block. Returns false, and sends nothing, if
+// they use no key.
 bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
-                              std::span<const WatchedKey> watched, const Command* counted_as,
-                              Now now) {
-  const cluster::Routing& routing = cluster_->routing();
-  ForwardedTransaction transaction;
+                              Sorted& sorted, Now now) {
+  ForwardedTransaction& transaction = sorted.block;
+  const std::vector<size_t>& in_block = sorted.in_block;
   std::vector<std::string_view> keys;
-  FillBlock(session, queue, transaction);
-  if (watched.empty() && IsAtomicWithoutBlock(transaction, routing)) return false;
-  keys.reserve(watched.size() + queue.size());
-  size_t bytes = 0;
-  bool uses_other_databases = false;
+  keys.reserve(transaction.watched.size() + queue.size());
+  bool selects = false;
+  bool flushes = false;
   bool uses_other_keys = false;  // than those that its commands name
-  bool has_script = false;
-  for (const WatchedKey& key : watched) {
-    transaction.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
-    uses_other_databases |= key.database != session.database;
-    keys.push_back(key.key);
-  }
+  for (const ForwardedTransaction::Watched& watched : transaction.watched)
+    keys.push_back(watched.ref.key);
   // The first watched key picks the coordinator. Sort, so that transactions which watch the same
   // keys get the same one.
   std::ranges::sort(transaction.watched, {}, [](const auto& each) { return each.ref.key; });
-  for (size_t i = 0; i < in_block_.size(); ++i) {
-    const Command& command = *queue[in_block_[i]].command;
+  for (size_t i = 0; i < in_block.size(); ++i) {
+    const Command& command = *queue[in_block[i]].command;
     const Args args = transaction.commands[i];
-    uses_other_databases |= command.HasTrait(kSelects);
-    has_script |= IsBlock(command);
-    uses_other_keys |= has_script || FindsKeys(command, args);
-    for (const std::string_view arg : args) bytes += arg.size();
+    selects |= command.HasTrait(kSelects);
+    flushes |= IsFlush(command);
+    uses_other_keys |= IsBlock(command) || FindsKeys(command, args);
     KeyIndexesOf(command, args, key_indexes_);
     for (const size_t index : key_indexes_) keys.push_back(args[index]);
   }
-  // Listings alone need no majority, so during a failure they run one by one.
-  if (keys.empty() && uses_other_keys && (has_script || routing.IsAllWellAtHome()))
-    keys.emplace_back("");  // leads to a coordinator
-  if (keys.empty() || bytes > kMaxReplicatedBytes / 2) return false;
-  // With watched keys even more keys go as one block, so that no command comes between their check
-  // and the writes.
-  if (keys.size() > kMostKeysOfBlock && !AreOfOneSlot(keys) &&
-      (watched.empty() || uses_other_databases))
-    return false;
+  if (keys.empty() && !uses_other_keys && !flushes) return false;
+  if (keys.empty()) keys.emplace_back("");  // leads to a coordinator
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
   keys.erase(end, last);
-  if (!watched.empty())
+  if (!transaction.watched.empty())
     std::iter_swap(keys.begin(), std::ranges::find(keys, transaction.watched[0].ref.key));
   const std::string program = EncodeTransaction(transaction);
   const std::string count = std::to_string(keys.size());
+  size_t bytes = program.size() + kTransactionBlock.name.size() + count.size();
+  for (const std::string_view key : keys) bytes += key.size();
+  if (bytes > kMaxLongReplicatedBytes) {
+    session.writer().Error(kTooLongTransaction);
+    sorted.in_block.resize(queue.size());  // so that no command runs
+    return true;
+  }
   args_ = {kTransactionBlock.name, program, count};
   args_.insert(args_.end(), keys.begin(), keys.end());
   const cluster::Database database = session.database;
-  for (size_t i = 0; i < in_block_.size(); ++i) {
-    const QueuedCommand& queued = queue[in_block_[i]];
+  for (size_t i = 0; i < in_block.size(); ++i) {
+    const QueuedCommand& queued = queue[in_block[i]];
     // MONITOR and SLOWLOG show EVALSHA as the client has sent it.
     transaction.commands[i].assign(queued.args.begin(), queued.args.end());
     telemetry_.CountCall(*queued.command);
@@ -176,45 +187,24 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
       session.database = ParseSelect(transaction.commands[i], config_).value_or(session.database);
   }
   const cluster::Database selected = std::exchange(session.database, database);
-  cluster_->RunBlock(session, kTransactionBlock, args_, counted_as, now);
+  cluster_->RunBlock(session, flushes ? kFlushingBlock : kTransactionBlock, args_,
+                     FindCommand(kTransactionBlock.name), now);
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
   if (selected != database) call.selects = selected;
-  for (size_t i = 0; i < in_block_.size(); ++i)
-    KeepForSlowLog(*queue[in_block_[i]].command, transaction.commands[i], call);
-  // So that no later command overtakes it.
-  if (uses_other_keys || uses_other_databases) cluster_->AwaitAll(session);
+  for (size_t i = 0; i < in_block.size(); ++i)
+    KeepForSlowLog(*queue[in_block[i]].command, transaction.commands[i], call);
+  // The next command has to know its database.
+  if (selects) cluster_->AwaitAll(session);
   return true;
 }
 
-// ---- command by command
+// ---- one by one
 
 void Transactions::Resume(Session& session, Now now) {
   RunningExec& exec = session.exec;
-  if (exec.pending == nullptr) return RunRest(session, now);
-  if (exec.pending->stage == PendingExec::Stage::kUnchecked && !exec.pending->watched.empty())
-    return CompareWatched(session, now);
-  const std::unique_ptr<PendingExec> compared = std::move(exec.pending);
+  if (std::exchange(exec.block, kNoReply) == kNoReply) return RunRest(session, now);
   session.replies.HoldPushes();  // Dispatcher::EndReply releases them
-  if (compared->refusal.empty()) return BeginOneByOne(session, std::move(compared->queue), now);
-  if (!exec.is_silent) session.replies.Append(compared->refusal);
-}
-
-// Checks the watched keys by beginning one empty atomic block for each database and slot, and has
-// the session wait for all of them.
-void Transactions::CompareWatched(Session& session, Now now) {
-  session.exec.pending->stage = PendingExec::Stage::kChecking;
-  std::map<std::pair<cluster::Database, cluster::Slot>, std::vector<WatchedKey>> by_slot;
-  for (const WatchedKey& key : session.exec.pending->watched)
-    by_slot[{key.database, cluster::SlotOf(key.key)}].push_back(key);
-  const cluster::Database database = session.database;
-  const auto levels = std::exchange(session.command_levels, session.exec.levels);
-  for (const auto& [place, keys] : by_slot) {
-    session.database = place.first;
-    BeginBlock(session, {}, keys, /*counted_as=*/nullptr, now);
-  }
-  session.database = database;
-  session.command_levels = levels;
-  cluster_->AwaitAll(session);
+  BeginOneByOne(session, std::exchange(exec.queue, {}), now);
 }
 
 // Only in a cluster can an element of the reply come later.

@@ -1,8 +1,8 @@
 // Runs EXEC.
 //
-// The commands run one by one at the client's node. Without peers none of them waits, so one turn
-// and one commit make them atomic. A cluster has to run them where their keys are: it sends them as
-// one atomic block. Commands that only this node can run, such as INFO, run after that block.
+// Without peers the commands run one by one. None of them waits, so one turn and one commit make
+// them atomic. In a cluster EXEC is one atomic block, or its only command on data. Commands about
+// the node, such as INFO, run after that block. A transaction that fits neither gets EXECABORT.
 #pragma once
 
 #include <cstdint>
@@ -42,16 +42,20 @@ class Transactions {
     kAfterBlock,  // later commands may run before it
     kEndsBlock,   // it runs after the block, and so do all later commands
   };
+  struct Sorted {
+    ForwardedTransaction block;
+    std::vector<size_t> in_block;  // the places in the queue of the block's commands
+    size_t on_data = 0;            // the commands of the block, and those on data behind it
+    // The command that ends the block, if commands on data follow it.
+    const QueuedCommand* obstacle = nullptr;
+  };
 
-  bool AskCoordinators(Session& session, std::vector<QueuedCommand>& queue,
-                       std::vector<WatchedKey> watched, Now now);
   Place PlaceOf(const Session& session, const QueuedCommand& queued, Args args,
                 cluster::Database selected) const;
-  void FillBlock(const Session& session, std::span<const QueuedCommand> queue,
-                 ForwardedTransaction& transaction);
-  bool BeginBlock(Session& session, std::span<const QueuedCommand> queue,
-                  std::span<const WatchedKey> watched, const Command* counted_as, Now now);
-  void CompareWatched(Session& session, Now now);
+  Sorted Sort(const Session& session, std::span<const QueuedCommand> queue);
+  void ExecInCluster(Session& session, std::vector<QueuedCommand> queue,
+                     std::span<const WatchedKey> watched, Now now);
+  bool BeginBlock(Session& session, std::span<const QueuedCommand> queue, Sorted& sorted, Now now);
   void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
   void RunRest(Session& session, Now now);
   bool MustWait(Session& session, const Command& command, Args args);
@@ -62,7 +66,6 @@ class Transactions {
   Invoker& invoker_;
   Scripts& scripts_;
   ClusterCalls* cluster_;
-  std::vector<size_t> in_block_;        // the places in the queue of the last block's commands
   std::vector<size_t> key_indexes_;     // scratch, reused
   std::vector<std::string_view> args_;  // scratch, reused
 };

@@ -9,6 +9,7 @@
 #include "cluster/base/node_id.h"
 #include "cluster/record/hlc.h"
 #include "cluster/record/session_context.h"
+#include "cluster/wire/forward.h"
 #include "resp/reply_writer.h"
 
 namespace cartwheel::server {
@@ -25,19 +26,31 @@ struct CallOptions {
   // From this monotonic time on the call must change nothing, because its gateway may already have
   // told the client of a failure.
   int64_t until_us = INT64_MAX;
-  // The next three fields mean the same as those of cluster::Forward (cluster/wire/forward.h).
+  // The next two fields mean the same as those of cluster::Forward (cluster/wire/forward.h).
   // `stamp` is the timestamp that the gateway has chosen for the versions that a plain SET writes.
   std::optional<std::string> user{};
-  bool follows = false;
   cluster::Hlc stamp{};
   bool is_second_attempt = false;  // of a plain SET (second_attempt.h)
-  // These three are as in cluster::Forward too.
+  // These five are as in cluster::Forward too.
   bool is_exact = true;
-  bool is_alone_in_line = false;
+  bool is_relayed = false;
   uint8_t relays = 0;
+  bool wants_version = false;
+  cluster::LinePlace place{};
+  // If the call follows others that have run here, it runs here too and in this term, or not at
+  // all.
+  cluster::Term follows_in = cluster::kNoTerm;
+  // Whether even a read has to be an entry, because it follows calls of another team.
+  bool needs_entry = false;
   // Whether the client is at this node. Only then may this node make the call sloppy.
   bool is_at_gateway = true;
 
+  // Call for another attempt, which follows no other call.
+  void LeaveLine() {
+    place = {};
+    follows_in = cluster::kNoTerm;
+    needs_entry = false;
+  }
   // Drops the pointers into `gone`, the context of a connection that has closed. The call itself
   // goes on.
   void Forget(const cluster::SessionContext& gone) {

@@ -11,22 +11,17 @@
 namespace cartwheel::server {
 
 enum class CallWay : uint8_t {
-  kAtNode,    // a read or a plain write
-  kKept,      // the same, but the gateway keeps it: the node may find another team or a paused key
-  kDecision,  // under a term; the gateway keeps it, and tries again after a refusal
-  kByKey,     // the command is split (fan_out.h)
-  kSpanning,  // a spanning block
-};
-
-enum class CallAttempt : uint8_t {
-  kFirst,
-  kLater,         // of a call that the gateway has kept
-  kWithoutBlock,  // of a plain write that has failed as a spanning block
+  kAtNode,     // a read or a plain write of one team
+  kKept,       // the same, but the gateway keeps it: the node may find another team or a paused key
+  kDecision,   // under a term; the gateway keeps it, and tries again after a refusal
+  kValidated,  // a read of several teams (validated_reads.h)
+  kSpanning,   // a spanning block
+  kByTeam,     // a sloppy write of several teams, of which one has no majority (fan_out.h)
 };
 
 // What the gateway knows of a call besides its command.
 struct CallHistory {
-  CallAttempt attempt = CallAttempt::kFirst;
+  bool is_later = false;      // this is another attempt of a call that the gateway has kept
   bool is_only_call = false;  // of its client, so another owner may serve it
 };
 
@@ -35,11 +30,10 @@ struct CallShape {
   Ordering ordering = Ordering::kNone;
   size_t keys = 0;  // that the command names
   bool only_reads = false;
-  bool may_become_block = false;  // it is a write whose keys fit into a spanning block
   bool is_block = false;
   bool can_be_split = false;
-  bool stands_in_line = false;    // see Coordinator::StandsInLine
   bool finds_keys = false;        // by a pattern, or in whole databases
+  bool flushes = false;           // it is a transaction with FLUSHDB or FLUSHALL
   bool has_unnamed_keys = false;  // that may have a tag rule
 
   bool wants_term() const { return ordering == Ordering::kLinearizable; }
@@ -61,25 +55,23 @@ struct KeyPlaces {
   bool has_tag_rules = false;
   bool has_several_teams = false;  // the named keys
   bool has_several_nodes = false;  // the same. Not for a decision.
-  bool is_all_well = false;        // in the home, where this node is. For several keys.
-  // Writes of the gateway's clients wait there, which were sent to another node before.
-  bool has_writes_back = false;
-  bool is_moving = false;  // one of the keys. For a decision at another node.
+  bool may_part = false;           // they are of one team, but some are moving. Not for a decision.
+  // One of their teams has no majority. For a write of several teams that can be split.
+  bool is_cut_off = false;
 };
 
 struct CallPlan {
   CallWay way{};
-  cluster::NodeId node = cluster::kNoNode;  // none for kByKey and kSpanning
-  // Whether `node` is another node that can keep the order of the client's writes of these keys.
-  // With CallOptions::follows, that node runs the command only after the earlier such writes.
-  bool keeps_order = false;
-  // Whether the read goes to another owner than the client's writes may reach first. The client's
-  // later requests then wait.
+  cluster::NodeId node = cluster::kNoNode;  // none for a call of several teams
+  // Whether the read goes to another owner than the client's other calls would.
   bool is_detour = false;
 
+  static CallPlan At(cluster::NodeId node) { return {CallWay::kAtNode, node}; }
+  bool may_have_line() const { return node != cluster::kNoNode && !is_detour; }
   bool operator==(const CallPlan&) const = default;
 };
 
 CallPlan PlanOf(const CallShape& shape, const KeyPlaces& places);
+CallPlan PlanOfBatch(bool may_be_validated);
 
 }  // namespace cartwheel::server

@@ -11,8 +11,7 @@ namespace cartwheel::server {
 
 enum class CallStage : uint8_t {
   kNew,
-  kFollows,      // waits behind an earlier write of its client's pipeline
-  kParked,       // waits for work on a large collection, or behind an earlier call on its keys
+  kParked,       // waits for work on a large collection, or behind another read of it
   kStart,        // chooses whether to ask for a term, to read first, or to run at once
   kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
   kAwaitsBlock,  // waits for a spanning block that has one of its keys (holds.h)
@@ -40,8 +39,7 @@ constexpr bool MayFollow(CallStage stage, CallStage next) {
   // A call that has lost its term asks for it again, at once or later, or starts again.
   const bool has_lost_term = is(kAskForTerm, kAwaitsTerm, kStart);
   switch (stage) {
-    case kNew: return is(kFollows, kStart, kBlockIsReady, kHasReply);
-    case kFollows: return is(kParked);
+    case kNew: return is(kStart, kBlockIsReady, kHasReply);
     case kParked: return is(kStart, kWriteSlice);
     case kStart:
       return is(kParked, kAwaitsBlock, kAwaitsLease, kAskForTerm, kIsRelayed, kRead, kRun,

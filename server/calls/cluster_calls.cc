@@ -1,7 +1,6 @@
 #include "server/calls/cluster_calls.h"
 
 #include <algorithm>
-#include <array>
 #include <string>
 #include <utility>
 
@@ -10,57 +9,22 @@
 #include "server/calls/local_walk.h"
 #include "server/calls/repeated_keys.h"
 #include "server/execute/block.h"
-#include "server/ops/parsers.h"
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
 namespace {
 
-// When this many calls of one client are under way, the client's next request waits.
-constexpr size_t kMostCallsOfClient = 1024;
-// So it does behind a delayed reply of this size, which no limit of the client's output counts.
-constexpr size_t kLargeDelayedReply = 64UL << 10;
-// When this many forwarded writes of one client to one key are under way, the next such write
-// waits. The coordinator runs them one after the other, and each may need a round trip of its own.
-// The last one still has to meet its deadline.
-constexpr uint32_t kMostWritesOfKey = 16;
-// An import has a higher limit than kMostWritesOfKey, because it has to keep up with all clients of
-// its source. A missed deadline does little harm there: the import then copies the key again.
-constexpr uint32_t kMostImportedWritesOfKey = 256;
-
-// The node runs these two commands for itself. Clients never send them.
-constexpr Command kDeleteExpired = {.name = "expired",
-                                    .arity = 2,
-                                    .flags = kWrite,
-                                    .keys = {.first = 1, .last = 1, .step = 1, .flags = kKeyRw},
-                                    .parse = ParseDeleteExpired,
-                                    .ordering = Ordering::kLikeKey,
-                                    .group = "generic",
-                                    .summary = "Deletes a key that has expired."};
-
-constexpr Command kDeleteExpiredFields = {
-    .name = "hexpired",
-    .arity = -3,
-    .flags = kWrite,
-    .keys = {.first = 1, .last = 1, .step = 1, .flags = kKeyRw},
-    .parse = ParseDeleteExpiredFields,
-    .ordering = Ordering::kAtCoordinator,
-    .group = "hash",
-    .summary = "Deletes fields that have expired."};
-
-bool FollowsAllCalls(const Command& command, Args args) {
-  return command.HasTrait(kAfterEarlierCalls) || ReadsByPattern(command, args);
-}
-
-// Whether the command is of a kind that can begin while calls on its keys are under way.
-bool CanOverlap(const Session& session, const Command& command, Args args) {
-  return command.parse != nullptr && !FollowsAllCalls(command, args) && !MayBlock(command, args) &&
-         !session.transaction.is_open && !session.updating.Has(UpdatingKeys::kKeysOfScript);
-}
-
-// A forwarded command cannot both name a user and follow another.
-bool CanJoinChain(const Session& session, const Command& command) {
-  return command.program != Program::kNone && session.user->MayDoAll();
+// Whether the command runs at once, or on its own way, and so waits for the client's earlier calls.
+bool FollowsAllCalls(const Session& session, const Command& command, Args args) {
+  if (command.HasTrait(kRunsQueue)) {
+    return std::ranges::any_of(session.transaction.queue, [](const QueuedCommand& queued) {
+      return queued.command->HasTrait(kAfterEarlierCalls);
+    });
+  }
+  if (command.HasTrait(kAfterEarlierCalls | kWatchesKeys) || MayBlock(command, args)) return true;
+  if (command.parse != nullptr || IsBlock(command)) return false;
+  return command.HasFlag(kWrite | kReadOnly) ||
+         (session.order.has_waiting && command.HasTrait(kAffectsLater));
 }
 
 CallOptions OptionsOf(Session& session) {
@@ -91,32 +55,16 @@ void TakeStates(Transaction& transaction, Reply& reply) {
   reply = OkReply();
 }
 
-// Handles a reply that a pending EXEC waits for. If the reply is only an intermediate result, the
-// function notes that result in `exec`. It then empties the reply, so that the client does not get
-// it.
-void TakeReplyOfPendingExec(RunningExec& exec, Reply& reply) {
-  PendingExec& pending = *exec.pending;
-  const Status status = reply.summary.status;
-  const bool has_rest = pending.in_block.size() < pending.queue.size();
-  if (pending.stage == PendingExec::Stage::kChecking) {
-    if (status != Status::kDone) pending.refusal = reply.bytes;
-  } else if (status == Status::kSpans) {
-    pending.stage = PendingExec::Stage::kUnchecked;
-  } else if (has_rest && status == Status::kDone) {
-    resp::ReplyValues elements(std::string_view(reply.bytes).substr(reply.bytes.find('\n') + 1));
-    for (const size_t index : pending.in_block) pending.queue[index].reply = elements.TakeNested();
-  } else if (has_rest && pending.watched.empty()) {
-    // Later commands on data fail with the block: without its SELECT they would use another
-    // database. The others run, since a client counts on such as CLIENT REPLY.
-    for (QueuedCommand& queued : pending.queue) {
-      const Command& command = *queued.command;
-      if (command.HasFlag(kWrite | kReadOnly) || command.parse != nullptr || IsBlock(command))
-        queued.reply = reply.bytes;
-    }
-    for (const size_t index : pending.in_block) pending.queue[index].reply = reply.bytes;
-  } else {
-    return exec.pending.reset();
+// Takes the reply to a transaction's block, behind which commands about the node wait. They run
+// only if the block has, and the client then gets all replies together.
+void TakeReplyOfBlock(RunningExec& exec, Reply& reply) {
+  if (reply.summary.status != Status::kDone) {
+    exec.queue.clear();
+    exec.block = kNoReply;
+    return;
   }
+  resp::ReplyValues elements(std::string_view(reply.bytes).substr(reply.bytes.find('\n') + 1));
+  for (const size_t index : exec.in_block) exec.queue[index].reply = elements.TakeNested();
   reply.bytes.clear();
 }
 
@@ -132,7 +80,8 @@ ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replic
       telemetry_(telemetry),
       random_state_(seed),
       coordinator_(driver_.node(), replica, executor, config, results_),
-      fan_out_(driver_.node(), executor, router_, results_) {}
+      router_(config, driver_, replica, coordinator_, results_),
+      fan_out_(driver_.node(), config, executor, router_, results_) {}
 
 // ---- the order of one client's calls
 
@@ -142,15 +91,11 @@ bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args a
     return true;
   }
   if (session.replies.awaited() == 0) return false;
-  args = stored_.Of(command, args, session.database).value_or(args);
   // While the reply queue has a barrier, the client's push messages wait behind that barrier. A
   // slow reply between these pushes would delay the later ones. So the command waits, unless it is
   // one that a subscriber may send.
   const bool is_barred = session.replies.has_barrier() && !command.HasTrait(kWhileSubscribed);
-  if (!is_barred &&
-      (!MustFollowEarlier(session, command, args) ||
-       MayFollowAtCoordinator(session, command, args) || PassesProbes(session, command, args)))
-    return false;
+  if (!is_barred && !FollowsAllCalls(session, command, args)) return false;
   AwaitAll(session);
   return true;
 }
@@ -174,113 +119,25 @@ void ClusterCalls::FollowTagging(Now now) {
   holds_until_us_ = tagging.has_pause() ? now.monotonic_us + 3 * step_us : INT64_MAX;
   router_.attempts().SetPatience(tagging.has_pause() ? holds_until_us_
                                                      : now.monotonic_us + step_us);
+  pipelines_.AwaitPausedKeys(tagging.has_pause() ? holds_until_us_ : 0);
   clients_.WakeAt(now.monotonic_us);
   blocking_.waits().Follow(tagging);
 }
 
 ClusterCalls::Mark ClusterCalls::MarkCalls() const {
-  return {coordinator_.calls().next_id(), router_.forwarder().next_number()};
+  return {coordinator_.calls().next_id(), router_.forwarder().next_number(),
+          router_.attempts().next_id()};
 }
 
 bool ClusterCalls::HaveRun(const Mark& mark) const {
   const auto is_before = [&](const auto& call) { return call.first < mark.coordinated; };
   return std::ranges::none_of(coordinator_.calls().all(), is_before) &&
          !router_.forwarder().HasCallBefore(mark.forwarded) && !router_.awaits_long_reply() &&
-         !fan_out_.has_walks();
-}
-
-// Returns whether the command must wait for the client's earlier calls. As a rule, an update that
-// is under way delays only the commands and transactions that use one of its keys.
-bool ClusterCalls::MustFollowEarlier(const Session& session, const Command& command, Args args) {
-  if (FollowsAllCalls(command, args)) return true;
-  const bool updates_any = !session.updating.empty();
-  if (command.HasTrait(kRunsQueue)) {
-    const auto must_follow = [&](const QueuedCommand& queued) {
-      // A script may use keys that it has not declared, so it waits for every update.
-      return (IsBlock(*queued.command) && updates_any) ||
-             (session.seen.is_asking() && !member_.tagging().empty()) ||  // these are client names
-             MustFollowEarlier(session, *queued.command, queued.views());
-    };
-    return (!session.transaction.watched.empty() && updates_any) ||
-           std::ranges::any_of(session.transaction.queue, must_follow);
-  }
-  const auto names_any = [&](const auto& is_in_the_way) {
-    KeyIndexesOf(command, args, key_indexes_);
-    return std::ranges::any_of(key_indexes_,
-                               [&](size_t index) { return is_in_the_way(args[index]); });
-  };
-  // A write waits for the client's earlier reads of the same partition that still ask other nodes.
-  // Otherwise such a read might show the result of this later write.
-  const auto is_being_read = [&](std::string_view key) {
-    return session.seen.IsAsking(cluster::PartitionOfKey(key));
-  };
-  if (session.seen.is_asking() && (command.HasFlag(kWrite) || IsBlock(command)) &&
-      names_any(is_being_read))
-    return true;
-  const bool is_script = command.program != Program::kNone;
-  if (is_script && session.seen.is_asking()) return true;
-  if (!updates_any) return false;
-  // A script may begin while the client's other scripts are under way. But a script waits for the
-  // updates of other commands, and another command on keys waits for scripts.
-  if ((is_script || command.parse != nullptr) &&
-      is_script != session.updating.Has(UpdatingKeys::kKeysOfScript))
-    return true;
-  if (command.parse == nullptr && !IsBlock(command))
-    return command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kWatchesKeys);
-  return names_any(
-      [&](std::string_view key) { return session.updating.Has(UpdatingKeys::HashOf(key)); });
-}
-
-// Returns whether a write may be forwarded while the client's earlier writes of its keys are under
-// way. It may if all of them go to the same coordinator, which keeps their order. A refused
-// decision among such writes cannot be tried again (MayRetry). So writes overlap with a decision
-// only while no recent decision was refused (are_calm). A script follows only in a chain.
-bool ClusterCalls::MayFollowAtCoordinator(Session& session, const Command& command, Args args) {
-  const bool can_join_chain = CanJoinChain(session, command);
-  if (!can_join_chain && !CanOverlap(session, command, args)) return false;
-  KeyIndexesOf(command, args, key_indexes_);
-  const CallPlan plan = router_.PlanFor(command, args, key_indexes_, OptionsOf(session));
-  if (can_join_chain)
-    return !key_indexes_.empty() &&
-           router_.MayExtendChain({session.id, session.replies.last_id() + 1}, plan);
-  if (!plan.keeps_order) return false;
-  const bool is_calm = router_.attempts().are_calm();
-  if (plan.way == CallWay::kDecision && !is_calm) return false;
-  const uint32_t most = session.is_own ? kMostImportedWritesOfKey : kMostWritesOfKey;
-  return std::ranges::all_of(key_indexes_, [&](size_t index) {
-    if (session.seen.IsAsking(cluster::PartitionOfKey(args[index]))) return false;
-    const auto* const updates = session.updating.Find(UpdatingKeys::HashOf(args[index]));
-    return updates == nullptr || (updates->ordered_at == plan.node && updates->calls < most &&
-                                  (is_calm || !updates->has_decision));
-  });
-}
-
-// Returns whether the client's calls that are under way on the command's keys are all decisions
-// that have run at this node and changed nothing. The command then runs at once. As with forwarded
-// decisions, that is so only while none was refused, and they are not tried again after this.
-bool ClusterCalls::PassesProbes(Session& session, const Command& command, Args args) {
-  if (!CanOverlap(session, command, args) || !router_.attempts().are_calm()) return false;
-  KeyIndexesOf(command, args, key_indexes_);
-  const auto is_free = [&](size_t index) {
-    const auto* const updates = session.updating.Find(UpdatingKeys::HashOf(args[index]));
-    return !session.seen.IsAsking(cluster::PartitionOfKey(args[index])) &&
-           (updates == nullptr || updates->ordered_at == driver_.options().self);
-  };
-  if (!std::ranges::all_of(key_indexes_, is_free)) return false;
-  for (const size_t index : key_indexes_)
-    session.updating.NoteFollower(UpdatingKeys::HashOf(args[index]));
-  return true;
+         !fan_out_.has_walks() && !validated_.HasAnyBefore(mark.kept);
 }
 
 void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
   clients_.Hold(session, AwaitsCalls{blocking});
-}
-
-void ClusterCalls::NoteBlockHasRun(const Origin& origin) {
-  const auto [session, call] = ClientOf(origin);
-  if (call == nullptr) return;
-  for (const uint64_t hash : call->updates) session->updating.Remove(hash);
-  call->updates.clear();
 }
 
 // ---- beginning a call
@@ -303,11 +160,8 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
   CallOptions options = OptionsOf(session);
   options.session = &session.seen;
   if (IsBlock(command) && !session.user->MayDoAll()) options.user = session.user->name();
-  auto& asking = session.seen.asking();
-  if (session.replies.awaited() == 0) asking.reset();
-  const bool only_reads = command.HasFlag(kReadOnly);
   const size_t begin = session.replies.Begin();
-  if (only_reads &&
+  if (command.HasFlag(kReadOnly) && pipelines_.MayReadHere(session, command, args) &&
       router_.ReadLocally(command, args, options, time, session.writer(), local_read_)) {
     if (!local_read_.shown.empty()) DelayReply(session, begin, counted_as, time);
     return;
@@ -323,47 +177,9 @@ void ClusterCalls::Begin(Session& session, const Command& command, Args args,
     call.places = WithoutRepeatedKeys(args, ArgsBehindKeys(command, args), each_key_once);
     if (!each_key_once.empty()) args = each_key_once;
   }
-  KeyIndexesOf(command, args, key_indexes_);
-  CallPlan plan = router_.PlanFor(command, args, key_indexes_, options,
-                                  {.is_only_call = session.replies.awaited() == 1});
-  const bool can_join_chain = CanJoinChain(session, command) && !key_indexes_.empty();
-  if (can_join_chain && session.replies.awaited() == 1) router_.BeginChain(place, plan);
-  options.follows = !session.updating.empty() &&
-                    (can_join_chain ? router_.MayExtendChain(place, plan) : plan.keeps_order) &&
-                    std::ranges::any_of(key_indexes_, [&](size_t index) {
-                      return session.updating.Has(UpdatingKeys::HashOf(args[index]));
-                    });
-  bool is_update = !only_reads;
-  switch (plan.way) {
-    using enum CallWay;
-    case kAtNode:
-      is_update = router_.BeginAt(plan.node, place, command, args, options, time);
-      break;
-    case kDecision: {
-      // A decision that has written nothing may still be refused, and would then run again.
-      const auto begun = router_.BeginKept(plan, place, command, args, options, time);
-      is_update = begun != Coordinator::Begun::kHasWritten;
-      plan.keeps_order |= begun == Coordinator::Begun::kHasProbed;
-      break;
-    }
-    case kSpanning:
-    case kKept:
-      router_.BeginKept(plan, place, command, args, options, time);
-      is_update = true;
-      break;
-    case kByKey: fan_out_.Scatter(place, command, args, options, time); break;
-  }
-  if (is_update) NoteUpdate(session, call, args, plan, options.follows && !can_join_chain);
-  const bool is_ordered = plan.is_detour || ReadsByPattern(command, args) ||
-                          (plan.way == CallWay::kSpanning && command.program != Program::kNone) ||
-                          (is_update && (session.exec.is_running || call.updates.empty()));
-  if (is_update && command.program != Program::kNone)
-    session.updating.Add(call.updates.emplace_back(UpdatingKeys::kKeysOfScript));
-  // While a client's reads ask other owners, its later reads of these partitions must ask too, even
-  // under a lease. In a busy pipeline that would never end. So the client waits until its calls
-  // have finished, and its next reads can be local again.
-  const bool drains = asking && asking->keeps_from_reading_alone;
-  if (is_ordered || drains || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
+  if (!pipelines_.Begin(session, place, command, args, std::move(options), time) ||
+      session.replies.awaited() >= PipelineOrder::kMostCalls)
+    AwaitAll(session);
 }
 
 // Takes the reply of a local read that waits for an entry back out of the client's output.
@@ -371,31 +187,17 @@ void ClusterCalls::DelayReply(Session& session, size_t begin, const Command* cou
                               cluster::Time now) {
   Reply reply{session.replies.Take(begin), local_read_.summary};
   reply.uncommitted = member_.HasUncommitted();
-  const bool is_large = reply.bytes.size() >= kLargeDelayedReply;
-  coordinator_.unreleased_reads().Delay({Reserve(session, counted_as), std::move(reply)},
-                                        local_read_.shown, now);
-  if (is_large || session.replies.awaited() >= kMostCallsOfClient) AwaitAll(session);
-}
-
-// An update may wait for other nodes before it writes. This function notes the update's keys, whose
-// indexes are in key_indexes_, so that the client's later commands on these keys run after the
-// update.
-void ClusterCalls::NoteUpdate(Session& session, PendingCall& call, Args args, const CallPlan& plan,
-                              bool follows) {
-  for (const size_t index : key_indexes_) {
-    UpdatingKeys::Updates& updates =
-        session.updating.Add(call.updates.emplace_back(UpdatingKeys::HashOf(args[index])));
-    const bool is_ordered =
-        plan.keeps_order && (updates.calls == 1 || updates.ordered_at == plan.node);
-    updates.ordered_at = is_ordered ? plan.node : cluster::kNoNode;
-    updates.has_decision |= plan.way == CallWay::kDecision;
-    updates.has_follower |= follows;
-  }
+  const ReplyPlace place = pipelines_.AddDelayedRead(session, Reserve(session, counted_as),
+                                                     local_read_.partition, reply.bytes.size());
+  coordinator_.unreleased_reads().Delay({place, std::move(reply)}, local_read_.shown, now);
+  if (session.replies.awaited() >= PipelineOrder::kMostCalls) AwaitAll(session);
 }
 
 void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceRequest request,
                         Now now) {
   if (member_.tagging().has_pause()) return session.writer().Error(kKeysPaused.text);
+  // The spanning block deletes the keys itself.
+  if (session.view != nullptr && request.Flushes()) return session.writer().Ok();
   request.SetBatches(member_.tagging().batches);
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
                          request.kind == WalkKind::kKeys;
@@ -510,47 +312,6 @@ void ClusterCalls::Verify(Session& session, bool with_keys, Now now) {
   AwaitAll(session);
 }
 
-// An expiry is an entry, and never sloppy: a majority may have renewed the key.
-cluster::Levels ClusterCalls::LevelsOfExpiry(cluster::Partition partition) const {
-  return driver_.options().levels.OverMajority(driver_.node().ring().OwnersOf(partition).size());
-}
-
-// Reads all healthy owners first, since any owner may be the only one that knows of a later expiry.
-void ClusterCalls::DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) {
-  cluster::Node& node = driver_.node();
-  const cluster::KeyRef ref{expired.database, expired.key};
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!node.regions().HearsAllWriters(partition, 1) ||
-      !node.ways().To(partition, now.monotonic_us).exists)
-    return replica_.reaper().Keep(expired);
-  if (!routing().SpeaksForAllOwners(ref)) return;
-  CallOptions options{.database = ref.database, .levels = LevelsOfExpiry(partition)};
-  const auto healthy = static_cast<uint8_t>(
-      std::ranges::count_if(node.ring().OwnersOf(partition),
-                            [&](cluster::NodeId owner) { return routing().IsHealthy(owner); }));
-  options.levels.r = options.levels.pr = std::clamp(healthy, options.levels.pr, options.levels.n);
-  const std::array<std::string_view, 2> args = {kDeleteExpired.name, ref.key};
-  router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpired, args, options, driver_.TimeOf(now));
-}
-
-// A concurrent change of a field's expiry has another dot, so the field survives this deletion. A
-// read of R owners is therefore enough. But a surviving field would lose its counter. So fields
-// with counters are deleted only when a read can see the writes of all regions (HearsAllWriters).
-void ClusterCalls::DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) {
-  cluster::Node& node = driver_.node();
-  const cluster::KeyRef ref{expired.database, expired.key};
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-  if (!routing().SpeaksForAllOwners(ref) || !node.ways().To(partition, now.monotonic_us).exists)
-    return;
-  if (expired.has_counts && !node.regions().HearsAllWriters(partition, member_.default_levels().w))
-    return;
-  std::vector<std::string_view> args = {kDeleteExpiredFields.name, ref.key};
-  args.insert(args.end(), expired.fields.begin(), expired.fields.end());
-  router_.BeginAt(node.self(), ReplyPlace{}, kDeleteExpiredFields, args,
-                  {.database = ref.database, .levels = LevelsOfExpiry(partition)},
-                  driver_.TimeOf(now));
-}
-
 bool ClusterCalls::Unblock(const Session& session, std::string_view error) {
   return session.Is<AwaitsCalls>() && EndWait(session.id, error);
 }
@@ -560,6 +321,7 @@ bool ClusterCalls::EndWait(SessionId session, std::string_view error) {
 }
 
 void ClusterCalls::Forget(const Session& session) {
+  pipelines_.Forget(session);
   coordinator_.Forget(session.seen);
   router_.Forget(session.seen);
   fan_out_.Forget(session.seen);
@@ -587,13 +349,11 @@ void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& messa
   } else if (std::holds_alternative<cluster::Ping>(message)) {
     forwarded_.OnPing(from, time);
   } else {
-    if (std::holds_alternative<cluster::Stopping>(message)) router_.attempts().Unsettle();
     blocking_.OnMessage(from, message, time);
   }
 }
 
 void ClusterCalls::PeerUp(Now now) {
-  router_.attempts().Unsettle();
   blocking_.waits().LookAgain(driver_.TimeOf(now));
 }
 
@@ -625,10 +385,10 @@ void ClusterCalls::Tick(Now now) {
 }
 
 int64_t ClusterCalls::NextDeadline() const {
-  if (!results_.empty()) return 0;
-  return std::min({router_.NextDeadline(), blocking_.NextDeadline(), forwarded_.NextDeadline(),
-                   coordinator_.NextDeadline(), coordinator_.dirty_reads().NextDeadline(),
-                   holds_until_us_});
+  if (!results_.empty() || coordinator_.has_runs()) return 0;
+  return std::min({pipelines_.NextDeadline(), router_.NextDeadline(), blocking_.NextDeadline(),
+                   forwarded_.NextDeadline(), coordinator_.NextDeadline(),
+                   coordinator_.dirty_reads().NextDeadline(), holds_until_us_});
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {
@@ -648,7 +408,8 @@ void ClusterCalls::Committed(bool committed, Now now) {
 }
 
 bool ClusterCalls::HasDrained() const {
-  return under_way() == 0 && router_.attempts().empty() && driver_.availability().Awaited().empty();
+  return under_way() == 0 && pipelines_.empty() && router_.attempts().empty() &&
+         driver_.availability().Awaited().empty();
 }
 
 // ---- replies
@@ -665,14 +426,53 @@ void ClusterCalls::TakeReplies(Now now) {
   // repeats until there is nothing left to handle.
   for (bool goes_on = true; goes_on;) {
     goes_on = TakeEvents(time);
-    goes_on = TakeResults(now, time) || goes_on || blocking_.Work(time);
+    goes_on |= TakeResults(now, time);
+    goes_on |= TakeRuns();
+    goes_on |= forwarded_.Resume(time);
+    goes_on |= pipelines_.Resume(time);
+    goes_on = goes_on || blocking_.Work(time);
   }
+}
+
+bool ClusterCalls::TakeRuns() {
+  if (!coordinator_.has_runs()) return false;
+  for (const auto& [origin, run] : coordinator_.TakeRuns()) {
+    const auto* const attempt = std::get_if<ForDecision>(&origin);
+    const auto* const kept =
+        attempt == nullptr ? nullptr : router_.attempts().Find(attempt->decision);
+    const Origin& client = kept == nullptr ? origin : kept->client;
+    if (const auto* const place = std::get_if<ReplyPlace>(&client)) pipelines_.NoteHasRun(*place);
+    if (const auto* const peer = std::get_if<ForPeer>(&client)) forwarded_.NoteRun(*peer, run);
+  }
+  return true;
+}
+
+bool ClusterCalls::TakeFromRouter(cluster::Time now) {
+  if (!router_.has_calls_to_take()) return false;
+  for (Forwarder::Lost& lost : router_.TakeReturned()) pipelines_.SetAside(std::move(lost), now);
+  std::vector<std::string_view> words;
+  for (const uint64_t decision : router_.TakeToSplit()) {
+    const DecisionAttempts::Decision* const kept = router_.attempts().Find(decision);
+    storage::Check(kept != nullptr, "a call is kept until its attempt has ended");
+    kept->args.List(words);
+    const Command& command = *kept->command;
+    const std::optional<Args> stored = stored_.OfKept(command, words, kept->options.database);
+    if (!stored) {
+      results_.push_back({ForDecision{decision}, ErrorReply(kKeysPaused)});
+    } else if (command.HasFlag(kWrite)) {
+      fan_out_.Scatter(ForDecision{decision}, command, *stored, kept->options, now);
+    } else {
+      validated_.Begin(decision, *stored, now);
+    }
+  }
+  return true;
 }
 
 // TakeEvents and TakeResults return false if they had nothing to handle.
 bool ClusterCalls::TakeEvents(cluster::Time now) {
   bool any = coordinator_.Resume(now);
   any |= TakeRelays(now);
+  any |= TakeFromRouter(now);
   while (const auto event = driver_.node().NextEvent()) {
     any = true;
     std::visit(
@@ -694,7 +494,9 @@ bool ClusterCalls::TakeRelays(cluster::Time now) {
   bool any = false;
   for (; const CoordinatedCall* const call = coordinator_.NextRelay(); any = true) {
     if (call->relay_to == cluster::kNoNode && call->only_reads()) {
-      fan_out_.Scatter(ForRelay{call->id}, *call->command, call->args, call->options, now);
+      CallOptions options = call->options;
+      options.LeaveLine();
+      fan_out_.Scatter(ForRelay{call->id}, *call->command, call->args, options, now);
     } else {
       router_.Relay(*call, now);
     }
@@ -715,16 +517,21 @@ bool ClusterCalls::TakeResults(Now now, cluster::Time time) {
 void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
   if (const auto* const attempt = std::get_if<ForDecision>(&result.origin)) {
     const Status status = result.reply.summary.status;
+    const bool is_refused = status == Status::kRetry || status == Status::kSpans;
+    if (is_refused && pipelines_.SetAside(attempt->decision, result.reply)) return;
     if (status == Status::kSpans) return router_.Span(attempt->decision);
-    const auto client = router_.attempts().Answered(attempt->decision, status,
-                                                    status == Status::kRetry && MayRetry(*attempt),
-                                                    now.monotonic_us);
+    const auto client = router_.attempts().Answered(attempt->decision, status, now.monotonic_us);
     if (!client) return;
     result.origin = *client;
   }
   if (const auto* const place = std::get_if<ReplyPlace>(&result.origin)) {
-    if (Session* const session = clients_.Find(place->session))
-      Give(*session, place->reply, std::move(result.reply), now);
+    Session* const session = clients_.Find(place->session);
+    pipelines_.End(session, *place, result.reply);
+    if (session != nullptr) Give(*session, place->reply, std::move(result.reply), now);
+  } else if (const auto* const of_read = std::get_if<ForValidation>(&result.origin)) {
+    validated_.On(*of_read, std::move(result.reply), time);
+  } else if (const auto* const batch = std::get_if<ForBatch>(&result.origin)) {
+    pipelines_.End(*batch, result.reply);
   } else if (const auto* const part = std::get_if<ForGatherer>(&result.origin)) {
     fan_out_.On(*part, std::move(result.reply));
   } else if (const auto* const key = std::get_if<ForWalk>(&result.origin)) {
@@ -738,48 +545,6 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
   } else {
     forwarded_.Answer(result);
   }
-}
-
-void ClusterCalls::EndSpanning(uint64_t decision, Reply reply, cluster::Time now) {
-  const DecisionAttempts::Decision* const found = router_.attempts().Find(decision);
-  if (found == nullptr) return;
-  if (reply.summary.status != Status::kRetry)
-    return results_.push_back({ForDecision{decision}, std::move(reply)});
-  const DecisionAttempts::Decision kept = *found;
-  router_.attempts().Answered(decision, Status::kRetry, /*may_retry=*/false, now.monotonic_us);
-  std::vector<std::string_view> words;
-  kept.args.List(words);
-  const std::optional<Args> stored = stored_.OfKept(*kept.command, words, kept.options.database);
-  if (!stored) return results_.push_back({kept.client, ErrorReply(kKeysPaused)});
-  const Args args = *stored;
-  KeyIndexesOf(*kept.command, args, key_indexes_);
-  const CallPlan plan = router_.PlanFor(*kept.command, args, key_indexes_, kept.options,
-                                        {.attempt = CallAttempt::kWithoutBlock});
-  if (plan.way == CallWay::kByKey)
-    return fan_out_.Scatter(std::get<ReplyPlace>(kept.client), *kept.command, args, kept.options,
-                            now);
-  router_.BeginAt(plan.node, kept.client, *kept.command, args, kept.options, now);
-}
-
-// Returns false if the client has forwarded a write behind another one on a key of this refused
-// decision. A second attempt of the decision could then run after a later write of the pipeline.
-bool ClusterCalls::MayRetry(const ForDecision& attempt) {
-  const auto [session, call] = ClientOf(attempt);
-  return call == nullptr || std::ranges::none_of(call->updates, [session](uint64_t hash) {
-           return session->updating.Find(hash)->has_follower;
-         });
-}
-
-// Returns the session and the call that wait for the reply. The call is nullptr if no client of
-// this node waits for it.
-std::pair<Session*, PendingCall*> ClusterCalls::ClientOf(const Origin& origin) {
-  if (const auto* const attempt = std::get_if<ForDecision>(&origin)) {
-    const DecisionAttempts::Decision* const decision = router_.attempts().Find(attempt->decision);
-    return decision == nullptr ? std::pair<Session*, PendingCall*>() : ClientOf(decision->client);
-  }
-  const auto* const place = std::get_if<ReplyPlace>(&origin);
-  Session* const session = place == nullptr ? nullptr : clients_.Find(place->session);
-  return {session, session == nullptr ? nullptr : session->replies.CallOf(place->reply)};
 }
 
 void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {
@@ -797,21 +562,18 @@ void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   if (has_blocked) call->began_us = telemetry_.lap_us();
   const auto rests_on =
       reply.uncommitted ? Position::RestsOn::kChanges : Position::RestsOn::kStoredData;
-  // Such a plain write has failed as a spanning block before.
-  if (reply.summary.status == Status::kSpans && session.exec.pending == nullptr)
-    reply = ErrorReply(kLargeNeedsMajorities);
+  // A stand-in has coordinated it.
+  if (reply.summary.status == Status::kSpans) reply = ErrorReply(kLargeNeedsMajorities);
   if (!call->places.empty() && !reply.summary.is_error())
     reply = WithRepeatedValues(reply.bytes, call->places, session.protocol);
   if (replies.IsElement(id) && !session.exec.reply_size.Admit(reply.bytes.size()))
     reply = ErrorReply(ExecReplySize::kLeftOut);
   if (reply.summary.is_error()) telemetry_.statistics().CountError(ErrorTextOf(reply.bytes));
   telemetry_.NoteReply(session, *call, now, reply.summary.is_error());
-  for (const uint64_t hash : call->updates) session.updating.Remove(hash);
   if (call->selects && reply.summary.status == Status::kDone) session.database = *call->selects;
   if (call->command != nullptr && call->command->HasTrait(kWatchesKeys))
     TakeStates(session.transaction, reply);
-  if (session.exec.pending != nullptr && id >= session.exec.pending->first_reply)
-    TakeReplyOfPendingExec(session.exec, reply);
+  if (id == session.exec.block) TakeReplyOfBlock(session.exec, reply);
   // `call->command` is nullptr for WAIT, which never finds an item.
   const bool found_item = call->command != nullptr && reply.summary.status == Status::kDone;
   const Command* const served = has_blocked && found_item ? call->command : nullptr;

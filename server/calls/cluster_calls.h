@@ -1,10 +1,10 @@
 // Runs clients' commands on a node that has peers. Each such command (a "call") may wait for other
-// nodes, so it reserves a place for its reply. Several calls of one client can be under way at
-// once, unless one has to see the result of another.
+// nodes, so it reserves a place for its reply.
 //
-// The members of this class do the work. The Router takes a call to its Coordinator, and FanOut,
-// Blocking, CopyChecks and ForwardedCalls handle special kinds of calls. This class hands them the
-// inputs of the turn, and takes each of their results to where the call came from (origin.h).
+// The members of this class do the work. Pipelines begins a client's calls in their order, and the
+// Router takes each to its Coordinator. ValidatedReads, FanOut, Blocking, CopyChecks, Expiries and
+// ForwardedCalls handle special kinds of calls. This class hands them the inputs of the turn, and
+// takes each of their results to where the call came from (origin.h).
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,11 @@
 #include "server/calls/blocking.h"
 #include "server/calls/calls.h"
 #include "server/calls/copy_checks.h"
+#include "server/calls/expiries.h"
 #include "server/calls/fan_out.h"
 #include "server/calls/forwarded_calls.h"
+#include "server/calls/pipelines.h"
+#include "server/calls/validated_reads.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
 #include "server/peers/member.h"
@@ -38,7 +41,9 @@ class ClusterCalls final : public Calls {
 
   void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
                   Now now) override;
-  void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) override;
+  void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) override {
+    expiries_.DeleteFields(expired, driver_.TimeOf(now));
+  }
   // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
@@ -46,7 +51,9 @@ class ClusterCalls final : public Calls {
   bool has_copies() const override { return false; }
   void WorkOnCopy(Now /*now*/) override {}
   void OnPagesReady() override { coordinator_.OnPagesReady(); }
-  void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) override;
+  void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) override {
+    expiries_.Delete(expired, driver_.TimeOf(now));
+  }
 
   // Sends an atomic block to the coordinator of its keys. The statistics count the block as a call
   // of the command `counted_as`, or not at all if `counted_as` is nullptr.
@@ -61,9 +68,9 @@ class ClusterCalls final : public Calls {
   // Delays the session's next request until all its calls are answered. If one of these calls may
   // block, such as BLPOP or WAIT, `blocking` is the id of that call's reserved reply.
   void AwaitAll(Session& session, ReplyId blocking = kNoReply);
-  // Call with what Coordinator::EndBlock returns. If the block is of a client of this node, the
-  // client's later commands on its keys no longer wait for its reply.
-  void NoteBlockHasRun(const Origin& origin);
+  // Lets the calls go on that wait behind those which have just run here. Returns false if none
+  // has.
+  bool TakeRuns();
 
   // ---- for the layer of spanning blocks (server/blocks/spanning/)
 
@@ -71,15 +78,17 @@ class ClusterCalls final : public Calls {
   FanOut& fan_out() { return fan_out_; }
   // Returns the results whose origin is a ForStep.
   CallResults TakeStepResults() { return std::exchange(step_results_, {}); }
-  // Takes the reply to a command of Router::TakeSpanning. After Status::kRetry, which only a plain
-  // write may get, the command runs again without a block.
-  void EndSpanning(uint64_t decision, Reply reply, cluster::Time now);
+  // Takes the reply to a command of Router::TakeSpanning. After Status::kRetry it is planned again.
+  void EndSpanning(uint64_t decision, Reply reply) {
+    results_.push_back({ForDecision{decision}, std::move(reply)});
+  }
 
   // ---- for a change of the tag rules (server/features/tags/)
 
   struct Mark {
     CallId coordinated;
     uint64_t forwarded;
+    uint64_t kept;
   };
   Mark MarkCalls() const;
   // Whether all calls have run that were under way here at the mark.
@@ -108,8 +117,11 @@ class ClusterCalls final : public Calls {
   void Committed(bool committed, Now now) override;
 
   const cluster::Routing& routing() const { return driver_.node().routing(); }
+  const cluster::Ways& ways() const { return driver_.node().ways(); }
   Coordinator& coordinator() { return coordinator_; }
   const Router::Hops& hops() const { return router_.hops(); }
+  uint64_t batches() const { return pipelines_.batches(); }
+  uint64_t failed_validations() const { return validated_.failures(); }
   KeyWaits::Counts CountWaits() { return blocking_.waits().Count(); }
   size_t under_way() const { return coordinator_.calls_under_way() + router_.forwarder().size(); }
   // Whether no peer and no client waits for a command that this node has begun.
@@ -122,22 +134,15 @@ class ClusterCalls final : public Calls {
   void DelayReply(Session& session, size_t begin, const Command* counted_as, cluster::Time now);
   bool NeedsPausedKey(const Session& session, const Command& command, Args args);
   void FollowTagging(Now now);
-  bool MustFollowEarlier(const Session& session, const Command& command, Args args);
-  bool MayFollowAtCoordinator(Session& session, const Command& command, Args args);
-  bool PassesProbes(Session& session, const Command& command, Args args);
-  void NoteUpdate(Session& session, PendingCall& call, Args args, const CallPlan& plan,
-                  bool follows);
   void VoidCaches();
   bool EndWait(SessionId session, std::string_view error);
   bool TakeRelays(cluster::Time now);
-  cluster::Levels LevelsOfExpiry(cluster::Partition partition) const;
+  bool TakeFromRouter(cluster::Time now);
   bool TakeEvents(cluster::Time now);
   bool TakeResults(Now now, cluster::Time time);
   void Deliver(CallResult& result, Now now, cluster::Time time);
   bool WatchLocally(Session& session, Args args, Now now);
   bool MayListLocally(Session& session, Now now);
-  bool MayRetry(const ForDecision& attempt);
-  std::pair<Session*, PendingCall*> ClientOf(const Origin& origin);
   void Give(Session& session, ReplyId id, Reply&& reply, Now now);
   void EndBlocking(Session& session, bool found_item);
 
@@ -150,19 +155,21 @@ class ClusterCalls final : public Calls {
   CallResults results_;
   CallResults step_results_;
   Coordinator coordinator_;
-  Router router_{driver_, replica_, coordinator_, results_};
+  Router router_;
   ForwardedCalls forwarded_{driver_, router_, coordinator_, results_};
   FanOut fan_out_;
+  ValidatedReads validated_{driver_.node(), router_, results_};
+  Pipelines pipelines_{driver_.node(), clients_, router_, results_};
+  Expiries expiries_{member_, replica_, router_};
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
   CopyChecks checks_{driver_.node(), results_};
   StoredArgs stored_{member_.tagging()};
   uint64_t tagging_epoch_ = 0;
   int64_t holds_until_us_ = INT64_MAX;  // set while commands wait for paused keys
   size_t results_of_turn_ = 0;
-  cluster::Slack slack_;             // says when to shrink the buffers of results_ and delivered_
-  LocalRead local_read_;             // scratch, reused
-  CallResults delivered_;            // scratch, reused
-  std::vector<size_t> key_indexes_;  // scratch, reused
+  cluster::Slack slack_;   // says when to shrink the buffers of results_ and delivered_
+  LocalRead local_read_;   // scratch, reused
+  CallResults delivered_;  // scratch, reused
 };
 
 }  // namespace cartwheel::server

@@ -69,10 +69,9 @@ struct CallReads {
   // Whether the call's changes depend on what it reads. The empty answer of a stand-in then does
   // not count for the quorum (docs/versions.md: R14).
   bool needs_knowledge = false;
-  bool is_first_to_ask = false;  // no earlier read of the client was under way (NoteAsking)
-  bool is_uncommitted = false;   // a read has shown a change that is not committed yet
-  bool is_sloppy = false;        // fewer than R owners answered
-  bool is_too_large = false;     // this node is no owner of a key that is too large to fetch
+  bool is_uncommitted = false;  // a read has shown a change that is not committed yet
+  bool is_sloppy = false;       // fewer than R owners answered
+  bool is_too_large = false;    // this node is no owner of a key that is too large to fetch
   bool found_none_without_owner = false;  // only stand-ins answered, and they lack a key
 };
 
@@ -95,14 +94,13 @@ struct CallProgress {
   CallReads reads;
   std::unique_ptr<SlicedCopy> copy;
   CallResult result;
-  bool has_run = false;  // the call's operation has run, or the call has failed
+  size_t reply_bytes = 0;  // of `result` when that went to PendingWrites
+  bool has_passed_intent = false;
   bool has_changed_keys = false;
   bool has_fenced_first_attempt = false;  // see second_attempt.h
   // Whether the call has already waited once for another read of its key
   // (KeyQueue::IsBehindCatchUp).
   bool has_followed_read = false;
-  // The call is in the lines (key_lines.h) of its first `line_keys` keys.
-  uint8_t line_keys = 0;
   int rounds = 0;  // how often an atomic block has asked for more keys
 };
 
@@ -131,6 +129,8 @@ struct CoordinatedCall : CallProgress {
 
   // Whether the call is a read, and no script.
   bool only_reads() const { return access == Access::kRead && ordering == Ordering::kNone; }
+  // A step is a decision itself, but may carry out plain commands.
+  Ordering ordering_of_client() const { return step == nullptr ? ordering : step->ordering; }
   // Whether the command names one key, and has used no other.
   bool has_one_key() const { return request.keys.size() == 1 && request.more_keys.empty(); }
   // Returns what the client has seen of the key, or nullptr if it has seen nothing.

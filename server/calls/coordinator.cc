@@ -8,7 +8,6 @@
 #include <variant>
 #include <vector>
 
-#include "server/calls/script_chain.h"
 #include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/execute/stored_args.h"
@@ -27,8 +26,6 @@ void AddTo(OperationRequest& request, std::span<const StoredKey> keys) {
 constexpr int kMostRounds = 10;
 constexpr std::string_view kAsksForEver =
     "ERR the script uses other keys each time it runs; in a cluster it has to declare them";
-constexpr Failure kOvertakes = {
-    "TRYAGAIN the script before this one has not run yet; nothing was done", Status::kRetry};
 
 // A sloppy blind write must not fail with its read. It then replaces only what this replica has.
 CallStage SpareBlindWrite(CoordinatedCall& call, CallStage after_read) {
@@ -47,38 +44,18 @@ Coordinator::~Coordinator() = default;
 
 // ---- beginning
 
-bool Coordinator::StandsInLine(const Command& command, Ordering ordering, size_t keys) {
-  if (IsPlainWrite(ordering)) return keys == 1;
-  return ordering == Ordering::kLinearizable && command.parse != nullptr &&
-         (!command.HasFlag(kBlocking) || command.keys.streams_at != 0) &&
-         !command.keys.by_patterns && keys <= KeyQueue::kMostKeysInLine;
-}
-
-Coordinator::Begun Coordinator::Begin(const Origin& origin, const Command& command, Args args,
+std::optional<Run> Coordinator::Begin(const Origin& origin, const Command& command, Args args,
                                       const CallOptions& options, const cluster::SeenOfKeys* seen,
                                       cluster::Time now) {
   CoordinatedCall& call = calls_.Add(origin, command, args, options);
   const CallId id = call.id;
   if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::SeenOfKeys>(*seen);
   call.ordering = OrderingOf(command, args);
-  const CallStage first = Parse(call);
-  const bool starts = first == CallStage::kStart;
-
-  // A plain write counts as having one key here, as it did at its gateway, even if the parser has
-  // added a second key. The parser of MOVE does that.
-  const size_t keys = IsPlainWrite(call.ordering) ? 1 : call.request.keys.size();
-  const bool stands_in_line =
-      starts && seen != nullptr && StandsInLine(command, call.ordering, keys);
-  const bool was_asking = options.session == nullptr || options.session->is_asking();
-  Advance(call, stands_in_line && queue_.MustFollow(call) ? CallStage::kFollows : first, now);
-  if (last_run_.first == id) {
-    // A read that has run asks nobody any more, though its reply waits for a probe.
-    if (!was_asking) options.session->asking().reset();
-    return last_run_.second;
-  }
-  if (calls_.Find(id) == nullptr || call.has_run) return Begun::kOther;
-  if (stands_in_line) queue_.JoinLines(call);
-  return call.only_reads() ? Begun::kOther : Begun::kUpdatesLater;
+  run_of_beginning_.reset();
+  beginning_ = id;
+  Advance(call, Parse(call), now);
+  beginning_ = 0;
+  return run_of_beginning_;
 }
 
 // Finds the keys and the operation of a call. Returns its first stage.
@@ -132,13 +109,12 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
       case kWriteSlice: next = writes_.WriteSlice(call, now); break;
 
       case kParked: return queue_.Park(call);
-      case kAwaitsBlock: return AwaitBlock(call);
+      case kAwaitsBlock: return terms_.LeaveTerm(call);  // so that it delays no take-over
       case kAwaitsLease: return reads_.AwaitLease(call, now);
       case kAwaitsCopy: return reads_.AwaitCopy(call);
       case kBlockIsReady: return ready_.push_back(call.id);
       case kIsRelayed: return relays_.push_back(call.id);
       case kNew:
-      case kFollows:
       case kAwaitsQuiet:
       case kAwaitsTerm:
       case kAwaitsReads:
@@ -154,12 +130,9 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
 CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
   // A script without keys comes here only after it has waited for a moment.
   if (call.request.keys.empty()) return CallStage::kBlockIsReady;
-  if (queue_.MustWait(call, now)) {
-    if (call.access != Access::kUpdate || freshness_.CountsLocally(call))
-      queue_.KeepOrderBehind(call);
-    if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
-    return CallStage::kParked;
-  }
+  if (queue_.MustWait(call, now)) return CallStage::kParked;
+  // The gateway's view of the owners differs from this node's.
+  if (terms_.HasKeysOfOtherTeams(call)) return call.Fail(ErrorReply(kNoDecider));
   if (IsSecondAttempt(call))
     return call.has_fenced_first_attempt ? CallStage::kRead : CallStage::kIsRelayed;
   if (call.only_reads()) {
@@ -173,14 +146,9 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
                                                                             : CallStage::kRead;
 }
 
-// The call gives its term up while it waits, so that it delays no take-over.
-void Coordinator::AwaitBlock(CoordinatedCall& call) {
-  terms_.LeaveTerm(call);
-  if (call.access == Access::kRead) ReadPhase::NoteAsking(call);
-}
-
 void Coordinator::Answer(CoordinatedCall& call, cluster::Time now) {
   if (call.reads.writers.empty() && call.reads.shown.empty()) return End(call);
+  NoteRun(call, call.result.reply.bytes.size());
   call.reads.shown.empty() ? dirty_.Delay(std::move(call.result), call.reads.writers, now)
                            : unreleased_.Delay(std::move(call.result), call.reads.shown, now);
   Remove(call);
@@ -188,12 +156,20 @@ void Coordinator::Answer(CoordinatedCall& call, cluster::Time now) {
 
 void Coordinator::End(CoordinatedCall& call) {
   if (IsSecondAttempt(call)) EndSecondAttempt(call, store_);
-  if (call.stage == CallStage::kHasReply) {
-    results_.push_back(std::move(call.result));
+  if (call.stage == CallStage::kHasWritten) {
+    NoteRun(call, call.reply_bytes);
   } else {
-    last_run_ = {call.id, call.has_changed_keys ? Begun::kHasWritten : Begun::kHasProbed};
+    if (call.id == beginning_ && !call.result.reply.summary.is_error())
+      NoteRun(call, call.result.reply.bytes.size());
+    results_.push_back(std::move(call.result));
   }
   Remove(call);
+}
+
+void Coordinator::NoteRun(const CoordinatedCall& call, size_t reply_bytes) {
+  const Run run{call.under_term ? call.under_term->term : cluster::kNoTerm, reply_bytes};
+  call.id == beginning_ ? void(run_of_beginning_ = run)
+                        : void(runs_.emplace_back(call.result.origin, run));
 }
 
 void Coordinator::Remove(CoordinatedCall& call) {
@@ -316,6 +292,14 @@ bool Coordinator::HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) cons
          });
 }
 
+bool Coordinator::HasWriteBefore(cluster::NodeId gateway, uint64_t sequence) const {
+  return std::ranges::any_of(calls_.all(), [=](const auto& each) {
+    const auto* const peer = std::get_if<ForPeer>(&each.second->result.origin);
+    return peer != nullptr && peer->gateway == gateway && peer->sequence < sequence &&
+           !each.second->only_reads() && each.second->step == nullptr;
+  });
+}
+
 // ---- atomic blocks
 
 std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
@@ -323,11 +307,6 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
     CoordinatedCall& call = calls_.at(ready_.front());
     ready_.pop_front();
     const auto* const peer = std::get_if<ForPeer>(&call.result.origin);
-    if (peer != nullptr && FollowsInChain(*call.command, call.options) &&
-        last_blocks_[peer->gateway] + 1 != peer->sequence) {
-      Advance(call, call.Fail(ErrorReply(kOvertakes)), now);
-      continue;
-    }
     if (const auto next = writes_.CheckBeforeRun(call, now)) {
       Advance(call, *next, now);
       continue;
@@ -349,27 +328,18 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
   return std::nullopt;
 }
 
-std::optional<Origin> Coordinator::EndBlock(CallId id, Reply reply,
-                                            std::span<const KeyView::Changed> changes,
-                                            Notices notices, std::span<const StoredKey> undeclared,
-                                            cluster::Time now) {
+void Coordinator::EndBlock(CallId id, Reply reply, std::span<const KeyView::Changed> changes,
+                           Notices notices, std::span<const StoredKey> undeclared,
+                           cluster::Time now) {
   CoordinatedCall& call = calls_.at(id);
   calls_.SetRunningBlock(nullptr);
   AddTo(call.request, undeclared);
-  const Origin origin = call.result.origin;
+  storage::Check(call.stage == CallStage::kBlockRuns, "a block ends once");
   call.result.reply = std::move(reply);
   const CallStage next = terms_.HoldsTerm(call)
                              ? writes_.WriteBlock(call, changes, std::move(notices), now)
                              : call.Fail(kDeposed);
-  const bool is_logged =
-      next == CallStage::kHasWritten &&
-      std::ranges::all_of(std::views::iota(size_t{0}, call.request.keys.size()),
-                          [&](size_t key) { return terms_.IsLogged(call, key); });
-  const bool is_over = is_logged || call.command->HasFlag(kReadOnly);
-  if (const auto* const peer = std::get_if<ForPeer>(&origin); peer != nullptr && is_logged)
-    last_blocks_[peer->gateway] = peer->sequence;
   Advance(call, next, now);
-  return is_over ? std::optional(origin) : std::nullopt;
 }
 
 void Coordinator::AnswerBlock(CallId id, Reply reply) {

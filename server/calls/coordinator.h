@@ -15,7 +15,6 @@
 #pragma once
 
 #include <algorithm>
-#include <boost/container/flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -43,19 +42,6 @@ namespace cartwheel::server {
 
 class Coordinator {
  public:
-  // How far a call has got when Begin returns.
-  enum class Begun : uint8_t {
-    kUpdatesLater,  // the call has yet to change its keys, so its client's later commands wait
-    kHasWritten,
-    kHasProbed,  // the call has run and changed nothing, and its reply waits for the other owners
-    kOther,
-  };
-
-  // Whether a forwarded command with this ordering and number of keys joins the lines of its keys
-  // (key_lines.h) when it cannot run at once. If CallOptions::follows is set, such a command runs
-  // only after the earlier commands in these lines.
-  static bool StandsInLine(const Command& command, Ordering ordering, size_t keys);
-
   // All references must outlive this object.
   Coordinator(cluster::Node& node, cluster::Replica& store, Executor& executor,
               const Config& config, CallResults& results);
@@ -64,8 +50,14 @@ class Coordinator {
   // Begins a command whose number of arguments the caller has checked. A command that cannot be
   // parsed gets its error at once. If the client is at another node, `seen` says what the client
   // has seen of the keys, in place of `options.session`.
-  Begun Begin(const Origin& origin, const Command& command, Args args, const CallOptions& options,
-              const cluster::SeenOfKeys* seen, cluster::Time now);
+  //
+  // Returns nullopt unless the call has run. If it runs later, and its reply then has to wait, it
+  // is among TakeRuns.
+  std::optional<Run> Begin(const Origin& origin, const Command& command, Args args,
+                           const CallOptions& options, const cluster::SeenOfKeys* seen,
+                           cluster::Time now);
+  std::vector<std::pair<Origin, Run>> TakeRuns() { return std::exchange(runs_, {}); }
+  bool has_runs() const { return !runs_.empty(); }
   // Answers a read from this replica alone, if leases cover all of its keys.
   // Returns false if the caller has to use Begin instead. `options.session` must be set.
   // If `read.shown` is not empty, the reply has to go through unreleased_reads().
@@ -112,12 +104,8 @@ class Coordinator {
   // Call when the block has run, with the keys that MayUse has allowed in `undeclared`. Writes the
   // `changes` to the replica. The client gets `reply` when the log entry with these changes
   // is chosen, and the owners that a write waits for have the changes.
-  //
-  // Returns the block's origin if the block only reads, or is in the log now with all of its keys.
-  // It never runs again then, and later commands on these keys come behind it.
-  std::optional<Origin> EndBlock(CallId id, Reply reply, std::span<const KeyView::Changed> changes,
-                                 Notices notices, std::span<const StoredKey> undeclared,
-                                 cluster::Time now);
+  void EndBlock(CallId id, Reply reply, std::span<const KeyView::Changed> changes, Notices notices,
+                std::span<const StoredKey> undeclared, cluster::Time now);
   // Ends the block at once with `reply`. None of its changes is made.
   void AnswerBlock(CallId id, Reply reply);
   // Adds `keys` to the block, which runs again from its beginning when this replica is up to date
@@ -144,7 +132,6 @@ class Coordinator {
   // one.
   const CoordinatedCall* NextRelay();
   void On(const ForRelay& relay, CallResult result, cluster::Time now);
-  bool has_own_in_line() const { return queue_.has_own_in_line(); }
   void CountSloppyInUpgrade() { ++counts_.sloppy_in_upgrade; }
   void CountSloppyByWish() { ++counts_.sloppy_by_wish; }
 
@@ -159,6 +146,8 @@ class Coordinator {
   }
   // Whether a call is under way that `gateway` has forwarded, and that arrived by `arrived_by_us`.
   bool HasCallOf(cluster::NodeId gateway, int64_t arrived_by_us) const;
+  // Whether a write that `gateway` has forwarded before the number `sequence` has yet to run.
+  bool HasWriteBefore(cluster::NodeId gateway, uint64_t sequence) const;
 
  private:
   CallStage Parse(CoordinatedCall& call);
@@ -166,9 +155,9 @@ class Coordinator {
 
   void Advance(CoordinatedCall& call, CallStage next, cluster::Time now);
   CallStage Start(CoordinatedCall& call, cluster::Time now);
-  void AwaitBlock(CoordinatedCall& call);
   void Answer(CoordinatedCall& call, cluster::Time now);
   void End(CoordinatedCall& call);
+  void NoteRun(const CoordinatedCall& call, size_t reply_bytes);
   void Remove(CoordinatedCall& call);
 
   cluster::Node& node_;
@@ -179,11 +168,11 @@ class Coordinator {
   CallCounts counts_;
   CallTable calls_;
   PendingWrites pending_{node_.ring()};
-  std::deque<CallId> ready_;             // the atomic blocks that are in the stage kBlockIsReady
-  std::deque<CallId> relays_;            // the calls in the stage kIsRelayed that are not sent yet
-  std::pair<CallId, Begun> last_run_{};  // the last call that has run and waits for its writes
-  // For each gateway, the sequence number of its latest block that has run (script_chain.h).
-  boost::container::flat_map<cluster::NodeId, uint64_t> last_blocks_;
+  std::deque<CallId> ready_;   // the atomic blocks that are in the stage kBlockIsReady
+  std::deque<CallId> relays_;  // the calls in the stage kIsRelayed that are not sent yet
+  CallId beginning_ = 0;       // the call that Begin advances
+  std::optional<Run> run_of_beginning_;
+  std::vector<std::pair<Origin, Run>> runs_;
 
   // Each of the following members refers only to members that are declared before it.
   DirtyReads dirty_{node_, store_.vnodes(), results_};
@@ -191,7 +180,7 @@ class Coordinator {
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};
-  Holds holds_{store_.block_records(), config_};
+  Holds holds_{store_.block_records(), config_, counts_};
   TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, quiet_, counts_}};
   ReadPhase reads_{node_,
                    store_,

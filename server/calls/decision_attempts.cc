@@ -1,9 +1,6 @@
 #include "server/calls/decision_attempts.h"
 
-#include <algorithm>
-#include <ranges>
-
-#include "server/calls/script_chain.h"
+#include <variant>
 
 namespace cartwheel::server {
 
@@ -14,14 +11,9 @@ uint64_t DecisionAttempts::Add(const Origin& client, const Command& command, Arg
   decision.command = &command;
   decision.args.Assign(args);
   decision.options = options;
+  decision.options.LeaveLine();
   decision.until_us = until_us;
   return next_id_++;
-}
-
-void DecisionAttempts::JoinChain(uint64_t id, uint64_t first, int64_t now_us) {
-  Decision& decision = decisions_.at(id);
-  decision.first_of_chain = first;
-  decision.patience_us = decision.until_us - now_us;
 }
 
 const DecisionAttempts::Decision* DecisionAttempts::Find(uint64_t id) const {
@@ -29,42 +21,22 @@ const DecisionAttempts::Decision* DecisionAttempts::Find(uint64_t id) const {
   return found == decisions_.end() ? nullptr : &found->second;
 }
 
-std::optional<Origin> DecisionAttempts::Answered(uint64_t id, Status status, bool may_retry,
-                                                 int64_t now_us) {
+std::optional<Origin> DecisionAttempts::Answered(uint64_t id, Status status, int64_t now_us) {
   constexpr int64_t kAgainAfterUs = 10'000;
   const auto found = decisions_.find(id);
   if (found == decisions_.end()) return std::nullopt;
   Decision& decision = found->second;
-  const bool is_refused = status == Status::kRetry;
-  taken_in_a_row_ = is_refused || status == Status::kUncertain ? 0 : taken_in_a_row_ + 1;
-  if (is_refused && !std::exchange(decision.was_refused, true)) ++refused_;
-  if (is_refused && FollowsInChain(*decision.command, decision.options)) {
-    decision.options.follows = false;
-    behind_.insert(id);
-    ResumeChains(now_us);
-    return std::nullopt;
-  }
-  if (is_refused && may_retry && (now_us < decision.until_us || now_us < patient_until_us_)) {
+  // The calls of a batch are kept by their pipeline, which tries again.
+  const bool may_retry =
+      !decision.is_abandoned && !std::holds_alternative<ForBatch>(decision.client);
+  if (status == Status::kRetry && may_retry &&
+      (now_us < decision.until_us || now_us < patient_until_us_)) {
     due_.emplace_back(now_us + kAgainAfterUs, id);
     return std::nullopt;
   }
   const Origin client = decision.client;
-  if (decision.was_refused) --refused_;
   decisions_.erase(found);
-  if (!behind_.empty()) ResumeChains(now_us);
   return client;
-}
-
-void DecisionAttempts::ResumeChains(int64_t now_us) {
-  const auto is_under_way = [this](uint64_t id) { return decisions_.contains(id); };
-  std::erase_if(behind_, [&](uint64_t id) {
-    Decision& decision = decisions_.at(id);
-    const auto earlier = std::views::iota(decision.first_of_chain, id) | std::views::reverse;
-    if (std::ranges::any_of(earlier, is_under_way)) return false;
-    decision.until_us = now_us + decision.patience_us;
-    due_.emplace_front(now_us, id);
-    return true;
-  });
 }
 
 std::optional<uint64_t> DecisionAttempts::TakeDue(int64_t now_us) {
@@ -81,12 +53,10 @@ void DecisionAttempts::Postpone(int64_t by_us) {
 }
 
 void DecisionAttempts::Forget(const cluster::SessionContext& session) {
-  boost::unordered::erase_if(decisions_, [&](const auto& each) {
-    const bool goes = each.second.options.session == &session;
-    if (goes && each.second.was_refused) --refused_;
-    if (goes) behind_.erase(each.first);
-    return goes;
-  });
+  for (auto& [id, decision] : decisions_) {
+    decision.is_abandoned |= decision.options.session == &session;
+    decision.options.Forget(session);
+  }
 }
 
 }  // namespace cartwheel::server

@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "server/calls/call_options.h"
@@ -25,30 +24,20 @@ class DecisionAttempts {
     const Command* command = nullptr;
     KeptCommand args;
     CallOptions options;
-    int64_t until_us = 0;  // a refusal from this time on is final, and goes to the client
-    bool was_refused = false;
-    // Of a script that follows in a chain (script_chain.h): the chain's first decision, and the
-    // time that the script gets for attempts once all earlier ones have ended.
-    uint64_t first_of_chain = 0;
-    int64_t patience_us = 0;
+    int64_t until_us = 0;       // a refusal from this time on is final, and goes to the client
+    bool is_abandoned = false;  // its client has gone
   };
 
   uint64_t Add(const Origin& client, const Command& command, Args args, const CallOptions& options,
                int64_t until_us);
-  void JoinChain(uint64_t id, uint64_t first, int64_t now_us);
   uint64_t next_id() const { return next_id_; }
-  // Returns the decision, or nullptr if it has ended or its client is gone. The pointer is valid
+  // Returns the decision, or nullptr if it has ended. The pointer is valid
   // until the next Add.
   const Decision* Find(uint64_t id) const;
   // Call with the status of an attempt's reply. Returns the client that gets this reply, or nullopt
-  // if there is going to be another attempt or the client is gone.
-  std::optional<Origin> Answered(uint64_t id, Status status, bool may_retry, int64_t now_us);
-  // Whether the last kCalmAfter attempts were neither refused nor uncertain, and no refused
-  // decision is still being tried. The next decisions are then unlikely to be refused.
-  bool are_calm() const { return refused_ == 0 && taken_in_a_row_ >= kCalmAfter; }
-  // Call when a team may get another coordinator. are_calm then returns false until kCalmAfter
-  // attempts in a row have been neither refused nor uncertain.
-  void Unsettle() { taken_in_a_row_ = 0; }
+  // if there is going to be another attempt, or there is no such decision.
+  std::optional<Origin> Answered(uint64_t id, Status status, int64_t now_us);
+  void Erase(uint64_t id) { decisions_.erase(id); }
   // Moves the end of each decision's time for attempts by `by_us`. Call it when a node was too busy
   // to answer for that long.
   void Postpone(int64_t by_us);
@@ -58,21 +47,14 @@ class DecisionAttempts {
   bool empty() const { return decisions_.empty(); }
   std::optional<uint64_t> TakeDue(int64_t now_us);
   int64_t NextDeadline() const { return due_.empty() ? INT64_MAX : due_.front().first; }
-  // Call before the session is destroyed. Its decisions are dropped and not tried again, because a
-  // pop among them would take an item that no client gets.
+  // Call before the session is destroyed. Its calls are not tried again, because a pop among them
+  // would take an item that no client gets.
   void Forget(const cluster::SessionContext& session);
 
  private:
-  static constexpr uint64_t kCalmAfter = 16;
-
-  void ResumeChains(int64_t now_us);
-
   boost::unordered_flat_map<uint64_t, Decision> decisions_;
   std::deque<std::pair<int64_t, uint64_t>> due_;
-  std::set<uint64_t> behind_;  // refused, and waiting for the earlier scripts of their chains
   uint64_t next_id_ = 1;
-  size_t refused_ = 0;  // how many of `decisions_` have been refused
-  uint64_t taken_in_a_row_ = 0;
   int64_t patient_until_us_ = 0;
 };
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/container/small_vector.hpp>
 #include <string>
 #include <utility>
 
@@ -25,42 +24,23 @@ void FanOut::Forget(const cluster::SessionContext& session) {
 
 void FanOut::Scatter(const Origin& origin, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now) {
-  struct Part {
-    cluster::NodeId node;
-    size_t team;
-    boost::container::small_vector<std::string_view, 8> args;
-  };
-  const bool joins_keys = command.HasFlag(kReadOnly) && command.gather != Gather::kReplies;
-  const bool by_team = std::holds_alternative<ForRelay>(origin);
+  const bool is_relayed = std::holds_alternative<ForRelay>(origin);
+  const bool by_team = is_relayed || !command.HasFlag(kReadOnly);
   const Ordering ordering = OrderingOf(command, args);
-  const auto step = static_cast<size_t>(command.keys.step);
-  const uint64_t id = next_id_++;
-  std::vector<size_t> part_of_key;
-  part_of_key.reserve(args.size() / step);
-  boost::container::small_vector<Part, 8> parts;
-  const Args behind = ArgsBehindKeys(command, args);
-  for (Args rest = args.subspan(1); rest.size() >= step + behind.size();
-       rest = rest.subspan(step)) {
-    const cluster::NodeId node =
-        by_team
-            ? node_.self()
-            : router_.CoordinatorOf(command, ordering, {options.database, rest[0]}, options.levels);
-    const size_t team =
-        by_team ? node_.ring().teams().IndexOf(cluster::PartitionOfKey(rest[0])) : 0;
-    const auto is_its = [&](const Part& each) { return each.node == node && each.team == team; };
-    auto part = joins_keys ? std::ranges::find_if(parts, is_its) : parts.end();
-    if (part == parts.end()) part = parts.insert(part, {node, team, {args[0]}});
-    for (const std::string_view word : rest.first(step)) part->args.push_back(word);
-    part_of_key.push_back(static_cast<size_t>(part - parts.begin()));
-  }
+  auto [parts, part_of_key] = SplitByPlace(command, args, [&](std::string_view key) {
+    return PartPlace{is_relayed ? node_.self()
+                                : router_.CoordinatorOf(command, ordering, {options.database, key},
+                                                        options.levels),
+                     by_team ? node_.ring().teams().IndexOf(cluster::PartitionOfKey(key)) : 0};
+  });
   auto combiner = [&command, protocol = options.protocol,
-                   part_of_key = std::move(part_of_key)](std::span<const Reply> replies) {
-    return GatherReplies(command, replies, protocol, part_of_key);
+                   of_key = std::move(part_of_key)](std::span<const Reply> replies) {
+    return GatherReplies(command, replies, protocol, of_key);
   };
+  const uint64_t id = next_id_++;
   gatherers_[id] = {origin, std::move(combiner), {std::vector<Reply>(parts.size()), parts.size()}};
   for (size_t i = 0; i < parts.size(); ++i) {
-    for (const std::string_view word : behind) parts[i].args.push_back(word);
-    router_.BeginAt(parts[i].node, ForGatherer{id, i}, command,
+    router_.BeginAt(parts[i].place.node, ForGatherer{id, i}, command,
                     {parts[i].args.data(), parts[i].args.size()}, options, now);
   }
 }
@@ -71,6 +51,11 @@ void FanOut::On(const ForGatherer& part, Reply reply) {
   const Gatherer& whole = found->second;
   Reply gathered = whole.combiner(whole.parts.replies);
   gathered.uncommitted = whole.parts.uncommitted;
+  gathered.summary.version = 0;
+  const auto has_version = [](const Reply& each) { return each.summary.version != 0; };
+  if (std::ranges::all_of(whole.parts.replies, has_version)) {
+    for (const Reply& each : whole.parts.replies) gathered.summary.version += each.summary.version;
+  }
   results_.push_back({whole.origin, std::move(gathered)});
   gatherers_.erase(found);
 }
@@ -111,8 +96,14 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
   }
   if (const auto* const ask = std::get_if<KeyspaceWalk::Ask>(&step)) return Ask(id, *ask, now);
   const KeyspaceWalk::List& list = walk.list = std::get<KeyspaceWalk::List>(step);
+  // Each team answers by a majority, or the listing fails.
+  cluster::Levels levels = walk.options.levels;
+  if (!levels.reads_any_owner() && !config_.dyn_undecided) {
+    const auto majority = static_cast<uint8_t>(cluster::MajorityOf(node_.ring().copies()));
+    levels.pr = std::max(levels.pr, majority);
+  }
   const auto request =
-      node_.BeginList(list.database, list.from, list.until, list.count, walk.options.levels, now);
+      node_.BeginList(list.database, list.from, list.until, list.count, levels, now);
   if (!request) return Go(id, walk.walk.Failed(ErrorReply(kTooManyRequests)), now);
   listings_.emplace(*request, id);
 }

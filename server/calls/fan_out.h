@@ -1,6 +1,6 @@
 // Runs the commands that become several calls, and combines the replies of these calls into one.
-// There are two kinds: a command on keys with different coordinators (MGET, MSET, DEL), and a walk
-// over the keyspace (SCAN, KEYS, FLUSHDB).
+// There are two kinds: a command that is split without being atomic (WATCH, a sloppy MSET), and a
+// walk over the keyspace (SCAN, KEYS, FLUSHDB).
 #pragma once
 
 #include <cstddef>
@@ -28,11 +28,12 @@ class FanOut {
   using Combiner = std::function<Reply(std::span<const Reply>)>;
 
   // All references must outlive this object.
-  FanOut(cluster::Node& node, const Executor& executor, Router& router, CallResults& results)
-      : node_(node), executor_(executor), router_(router), results_(results) {}
+  FanOut(cluster::Node& node, const Config& config, const Executor& executor, Router& router,
+         CallResults& results)
+      : node_(node), config_(config), executor_(executor), router_(router), results_(results) {}
 
   // Splits the command, and begins each part at the coordinator of its keys. A read has one part
-  // for each node, and a write one for each key. The combined reply goes to `origin`. A
+  // for each node, and a write one for each team. The combined reply goes to `origin`. A
   // read with the origin ForRelay has one part for each team instead, and all begin at this node.
   void Scatter(const Origin& origin, const Command& command, Args args, const CallOptions& options,
                cluster::Time now);
@@ -77,6 +78,7 @@ class FanOut {
   void Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now);
 
   cluster::Node& node_;
+  const Config& config_;
   const Executor& executor_;
   Router& router_;
   CallResults& results_;

@@ -1,7 +1,9 @@
 #include "server/calls/forwarded_calls.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "cluster/wire/message_codec.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 
@@ -17,38 +19,126 @@ int64_t UntilOf(const cluster::Forward& message, cluster::Time now) {
   return stood_still ? 0 : message.sent_us + message.within_us;
 }
 
+void KeepFrame(const cluster::Forward& message, std::deque<std::string>& frames) {
+  storage::Check(cluster::AppendFrame(message, frames.emplace_back()), "it came as a frame");
+}
+
+// The result has views into `frame`.
+cluster::Forward ForwardIn(std::string_view frame) {
+  auto message = cluster::DecodeMessage(*cluster::PeekFrame(frame));
+  storage::Check(message.has_value(), "this node has encoded the frame");
+  return std::get<cluster::Forward>(*std::move(message));
+}
+
 }  // namespace
 
 void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now) {
+  if (node_.peers().outbox().IsCongested(from) || behind_link_.contains(from))
+    return KeepFrame(message, behind_link_[from]);
+  Admit(from, message, now);
+}
+
+void ForwardedCalls::Admit(cluster::NodeId from, const cluster::Forward& message,
+                           cluster::Time now) {
+  if (message.follows) return KeepFrame(message, behind_writes_[from]);
+  if (message.place.line == 0) return Begin(from, message, {}, now);
+  if (remembered_[from].Has(message.sequence)) return void(IsNew(from, message.sequence));
+  const ForwardedLines::Turn turn = lines_.Add(from, message, now.monotonic_us);
+  if (turn.start != ForwardedLines::Start::kWaits) Begin(from, message, turn, now);
+}
+
+// `take` returns false if the first command of a gateway still has to wait.
+template <typename Take>
+bool ForwardedCalls::TakeFrames(Frames& frames, const Take& take) {
+  bool has_taken = false;
+  for (auto at = frames.begin(); at != frames.end();) {
+    auto& [from, waiting] = *at;
+    for (; !waiting.empty() && take(from, ForwardIn(waiting.front())); has_taken = true)
+      waiting.pop_front();
+    at = waiting.empty() ? frames.erase(at) : std::next(at);
+  }
+  return has_taken;
+}
+
+bool ForwardedCalls::Resume(cluster::Time now) {
+  constexpr int64_t kLookEveryUs = 1'000;
+  bool has_begun = false;
+  for (; lines_.has_due(); has_begun = true) {
+    if (const auto due = lines_.TakeDue())
+      Begin(due->gateway, ForwardIn(due->frame), due->turn, now);
+  }
+  if (behind_link_.empty() && behind_writes_.empty()) return has_begun;
+  look_us_ = now.monotonic_us + kLookEveryUs;
+  has_begun |= TakeFrames(behind_link_, [&](cluster::NodeId from, const cluster::Forward& message) {
+    if (node_.peers().outbox().IsCongested(from)) return false;
+    Admit(from, message, now);
+    return true;
+  });
+  // Release 0.4 sends a refused script again by itself.
+  has_begun |=
+      TakeFrames(behind_writes_, [&](cluster::NodeId from, const cluster::Forward& message) {
+        const Command* const command = FindForwarded(message.arguments);
+        const bool is_script = command != nullptr && IsBlock(*command);
+        if (!is_script && coordinator_.HasWriteBefore(from, message.sequence)) return false;
+        using Start = ForwardedLines::Start;
+        Begin(from, message, {is_script ? Start::kRefused : Start::kNow}, now);
+        return true;
+      });
+  return has_begun;
+}
+
+void ForwardedCalls::PeerDown(cluster::NodeId peer) {
+  long_sender_.PeerDown(peer);
+  lines_.PeerDown(peer);
+  behind_link_.erase(peer);
+  behind_writes_.erase(peer);
+}
+
+int64_t ForwardedCalls::NextDeadline() const {
+  if (lines_.has_due()) return 0;
+  return std::min(long_sender_.NextDeadline(), behind_link_.empty() ? INT64_MAX : look_us_);
+}
+
+void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message,
+                           ForwardedLines::Turn turn, cluster::Time now) {
   const Args args(message.arguments.data(), message.arguments.size());
   const Command* const command = FindForwarded(args);
-  const Origin origin = ForPeer{from, message.sequence, now.monotonic_us,
-                                command != nullptr && command->HasTrait(kLongReply)};
+  ForPeer peer{from, message.sequence, now.monotonic_us, 0,
+               command != nullptr && command->HasTrait(kLongReply)};
+  if (turn.start == ForwardedLines::Start::kRefused) {
+    if (IsNew(from, message.sequence)) results_.push_back({peer, ErrorReply(kOvertakes)});
+    return;
+  }
   if (command == nullptr || !Validate(message.levels) || message.database >= cluster::kMaxDatabases)
-    return results_.push_back({origin, ErrorReply(kNotForwardable)});
+    return results_.push_back({peer, ErrorReply(kNotForwardable)});
+  peer.line = message.place.line;
   CallOptions options{
       .database = message.database,
       .protocol = message.resp == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
       .levels = message.levels};
   options.user = message.user;
-  options.follows = message.follows;
+  options.follows_in = turn.term;
+  options.wants_version = message.wants_version;
   options.stamp = message.stamp;
   options.is_exact = message.is_exact;
-  options.is_alone_in_line = message.is_alone_in_line;
+  options.is_relayed = message.is_relayed;
   options.relays = message.relays;
   options.is_at_gateway = false;
   if (message.within_us != 0) options.until_us = UntilOf(message, now);
-  if (!AnswerAtOnce(origin, *command, message, options, now) && IsNew(from, message.sequence))
-    router_.BeginAt(cluster_.self, origin, *command, args, options, now, &message.session);
+  std::optional<Run> run = AnswerAtOnce(peer, *command, message, options, now);
+  if (!run && !IsNew(from, message.sequence)) return;
+  if (!run)
+    run = router_.BeginAt(cluster_.self, peer, *command, args, options, now, &message.session);
+  if (peer.line != 0) run ? lines_.NoteRun(peer, *run) : lines_.NoteWaits(peer);
 }
 
 // A local read needs no call. Nor is its reply remembered, since it may as well run twice.
-bool ForwardedCalls::AnswerAtOnce(const Origin& origin, const Command& command,
-                                  const cluster::Forward& message, const CallOptions& options,
-                                  cluster::Time now) {
+std::optional<Run> ForwardedCalls::AnswerAtOnce(const Origin& origin, const Command& command,
+                                                const cluster::Forward& message,
+                                                const CallOptions& options, cluster::Time now) {
   constexpr size_t kMostKeptBytes = 64UL << 10;
   if (!command.HasFlag(kReadOnly) || command.HasTrait(kLongReply) || cluster_.cluster_id == 0)
-    return false;
+    return std::nullopt;
   read_.origin = origin;
   if (read_.seen != nullptr) {
     read_.seen->of_only_key = {};
@@ -57,12 +147,13 @@ bool ForwardedCalls::AnswerAtOnce(const Origin& origin, const Command& command,
   ShownEntries shown;
   if (!coordinator_.ReadForPeer(command, message.arguments, options, message.session, now, read_,
                                 shown))
-    return false;
+    return std::nullopt;
+  const Run run{.reply_bytes = read_.reply.bytes.size()};
   shown.empty() ? Send(read_)
                 : coordinator_.unreleased_reads().Delay(std::exchange(read_, {}), shown, now);
   read_.reply.bytes.clear();
   if (read_.reply.bytes.capacity() > kMostKeptBytes) read_.reply.bytes.shrink_to_fit();
-  return true;
+  return run;
 }
 
 // If the command has run before, this function sends its reply again.
@@ -75,13 +166,15 @@ bool ForwardedCalls::IsNew(cluster::NodeId from, uint64_t sequence) {
 }
 
 void ForwardedCalls::OnPing(cluster::NodeId gateway, cluster::Time now) {
-  if (coordinator_.HasCallOf(gateway, now.monotonic_us - cluster_.rpc_timeout_us))
+  if (behind_link_.contains(gateway) ||
+      coordinator_.HasCallOf(gateway, now.monotonic_us - cluster_.rpc_timeout_us))
     node_.gossip().TellOfWork(gateway, 0, now.monotonic_us);
 }
 
 void ForwardedCalls::Answer(CallResult& result) {
   const auto& peer = std::get<ForPeer>(result.origin);
   Reply& reply = result.reply;
+  if (peer.line != 0) lines_.End(peer, reply);
   if (peer.takes_long_reply && reply.bytes.size() >= kLongReplyPart)
     return long_sender_.Add(peer.gateway, peer.sequence, std::move(reply.bytes), reply.uncommitted);
   if (result.writes.size() > 1) {  // a ForwardReply must list each actor only once, and in order

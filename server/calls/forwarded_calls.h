@@ -1,11 +1,16 @@
 // Runs the commands that other nodes have forwarded to this node. Each write runs at most once,
 // and each reply goes back to its gateway. The Forwarder is the counterpart at the gateway.
+//
+// A command waits while the link to its gateway is congested, so that replies never break a link.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <string>
 
 #include "server/calls/coordinator.h"
+#include "server/calls/forwarded_lines.h"
 #include "server/calls/long_replies.h"
 #include "server/calls/remembered_replies.h"
 #include "server/calls/router.h"
@@ -30,15 +35,26 @@ class ForwardedCalls {
   void OnPing(cluster::NodeId gateway, cluster::Time now);
   // Sends the result's reply to the gateway. `result.origin` must be a ForPeer.
   void Answer(CallResult& result);
+  void NoteRun(const ForPeer& call, const Run& run) { lines_.NoteRun(call, run); }
+  // Begins the commands that need wait no longer. Returns false if there was none.
+  bool Resume(cluster::Time now);
 
-  void PeerDown(cluster::NodeId peer) { long_sender_.PeerDown(peer); }
+  void PeerDown(cluster::NodeId peer);
   void OnTime(cluster::Time now) { long_sender_.OnTime(node_.peers(), now.monotonic_us); }
-  int64_t NextDeadline() const { return long_sender_.NextDeadline(); }
+  int64_t NextDeadline() const;
   void Committed(bool committed) { long_sender_.Committed(committed); }
 
  private:
-  bool AnswerAtOnce(const Origin& origin, const Command& command, const cluster::Forward& message,
-                    const CallOptions& options, cluster::Time now);
+  using Frames = std::map<cluster::NodeId, std::deque<std::string>>;  // by gateway, and never empty
+
+  void Admit(cluster::NodeId from, const cluster::Forward& message, cluster::Time now);
+  void Begin(cluster::NodeId from, const cluster::Forward& message, ForwardedLines::Turn turn,
+             cluster::Time now);
+  template <typename Take>
+  bool TakeFrames(Frames& frames, const Take& take);
+  std::optional<Run> AnswerAtOnce(const Origin& origin, const Command& command,
+                                  const cluster::Forward& message, const CallOptions& options,
+                                  cluster::Time now);
   bool IsNew(cluster::NodeId from, uint64_t sequence);
   void Send(CallResult& result);
   const cluster::ForwardReply& MessageOf(uint64_t sequence, const Reply& reply,
@@ -51,6 +67,10 @@ class ForwardedCalls {
   Coordinator& coordinator_;
   CallResults& results_;
   LongReplySender long_sender_;
+  ForwardedLines lines_;
+  Frames behind_link_;    // the commands that wait for their link
+  Frames behind_writes_;  // those of release 0.4 that wait for all earlier writes of their gateway
+  int64_t look_us_ = 0;
   std::map<cluster::NodeId, RememberedReplies> remembered_;
   CallResult read_;                // scratch, reused
   cluster::ForwardReply message_;  // scratch, reused

@@ -5,7 +5,6 @@
 
 #include "cluster/members/work_notice.h"
 #include "server/calls/remembered_replies.h"
-#include "server/calls/script_chain.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
 #include "storage/mutation.h"
@@ -20,7 +19,7 @@ bool CameTooLate(const cluster::ForwardReply& message, const ReplySummary& summa
   return summary.status == kTooLate.status && ErrorTextOf(message.reply) == kTooLate.text;
 }
 
-// The reply to a command that cannot be sent. Status::kRetry makes the Router try a decision again.
+// The reply to a command that cannot be sent, or to a lost read. The Router may try again.
 Reply UnsentReply() {
   return ErrorReply(kCoordinatorLost, Status::kRetry);
 }
@@ -45,8 +44,8 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
                   .began_us = now_us};
   tracked.call.seen = seen;
   // The command gets extra time for its way. It needs half a round trip to arrive, and this node's
-  // estimate of the coordinator's clock lags by another half. That time is counted twice, because a
-  // write may be sent when only half of its window is left.
+  // estimate of the coordinator's clock lags by another half. That time is counted twice, as a
+  // margin.
   const auto way_us = static_cast<int64_t>(tracked.call.args.bytes() / kForwardedBytesPerUs) +
                       2 * node_.peers().latency().RoundTripTo(to);
   tracked.patient_until_us = now_us + patience_us() + way_us;
@@ -67,7 +66,8 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
   if (options.stamp != cluster::Hlc{} && options.is_at_gateway)
     store_.merger().awaited_versions().Await(tracked.call.ref(), options.stamp);
-  JoinLine(std::move(tracked), now_us);
+  const Window window = OpenWindow(to, tracked.needs_us, now_us);
+  Send(std::move(tracked), window, now_us);
 }
 
 std::optional<uint64_t> Forwarder::SendUntracked(cluster::NodeId to, const Command& command,
@@ -118,23 +118,6 @@ bool Forwarder::HasOtherWay(const Call& call) const {
          routing.TowardsHolderOf(call.ref(), call.options.levels) != call.to;
 }
 
-void Forwarder::JoinLine(Tracked&& write, int64_t now_us) {
-  const LineKey key(write.call.options.writes, write.call.to);
-  write.line = line_of_.try_emplace(key, write.number).first->second;
-  Line& line = lines_[write.line];
-  if (line.under_way == 0) {
-    line.key = key;
-    line.window = OpenWindow(write.call.to, write.needs_us, now_us);
-    line.closes_us = now_us + write.needs_us;
-  }
-  if (!line.waiting.empty() || line.closes_us - now_us < write.needs_us / 2) {
-    line.waiting.push_back(std::move(write));
-    return;
-  }
-  ++line.under_way;
-  Send(std::move(write), line.window, now_us);
-}
-
 void Forwarder::Send(Tracked&& tracked, const Window& window, int64_t now_us) {
   const uint64_t sequence = next_sequence_++;
   tracked.window = window;
@@ -160,11 +143,12 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.sent_us = window.their_start_us;
   message_.within_us = window.length_us;
   message_.user = options.user;
-  message_.follows = options.follows;
   message_.stamp = options.stamp;
   const bool speaks_exact = node_.peers().version().AllSpeak(cluster::kExactProtocol);
   message_.is_exact = speaks_exact && options.is_exact;
-  message_.is_alone_in_line = speaks_exact && options.is_alone_in_line;
+  message_.is_relayed = speaks_exact && options.is_relayed;
+  message_.place = message_.is_exact ? options.place : cluster::LinePlace{};
+  message_.wants_version = message_.is_exact && options.wants_version;
   message_.relays = speaks_exact ? options.relays : 0;
   TellSession(call);
   if (!node_.peers().SendAnyway(call.to, message_)) return false;
@@ -188,7 +172,7 @@ void Forwarder::TellSession(const Call& call) {
   for (const size_t index : key_indexes_) tell({call.options.database, message_.arguments[index]});
 }
 
-void Forwarder::Committed(int64_t now_us) {
+void Forwarder::Committed() {
   std::vector<uint64_t> unsent;
   for (const uint64_t sequence : behind_copies_) {
     const auto found = sent_.find(sequence);
@@ -200,7 +184,7 @@ void Forwarder::Committed(int64_t now_us) {
       unsent.push_back(sequence);
   }
   behind_copies_.clear();
-  for (const uint64_t sequence : unsent) End(sequence, UnsentReply(), now_us);
+  for (const uint64_t sequence : unsent) End(sequence, UnsentReply());
 }
 
 // ---- replies
@@ -209,22 +193,18 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
                                          const ReplySummary& summary, int64_t now_us) {
   const auto found = sent_.find(message.sequence);
   if (found == sent_.end() || found->second.call.to != from) return std::nullopt;
-  const uint64_t line = found->second.line;
   std::optional<Origin> origin;
   const CallOptions& options = found->second.call.options;
+  const bool follows = options.place.before != 0;
+  const bool reads = found->second.call.command->HasFlag(kReadOnly);
   const bool may_go_again = summary.status == Status::kRetry && options.until_us == INT64_MAX &&
-                            now_us < PatientUntil(found->second);
-  if (may_go_again && line == 0 && options.is_exact) {
-    lost_.push_back({std::move(found->second.call), std::nullopt});
-    sent_.erase(found);
-  } else if (may_go_again && CameTooLate(message, summary)) {
+                            (follows || now_us < PatientUntil(found->second));
+  if (may_go_again && !follows && !(reads && options.is_exact) && CameTooLate(message, summary)) {
     Tracked late = std::move(found->second);
     sent_.erase(found);
     SendAgain(std::move(late), now_us);
-  } else if (may_go_again && line != 0 && lines_.at(line).under_way == 1 &&
-             lines_.at(line).waiting.empty() && message.reply == ErrorReply(kNoDecider).bytes) {
-    // No later write of the client can have overtaken this one, so it may take another way.
-    lost_.push_back({std::move(found->second.call), ErrorReply(kNoDecider)});
+  } else if (may_go_again && options.is_exact) {
+    lost_.push_back({std::move(found->second.call), Reply{std::string(message.reply), summary}});
     sent_.erase(found);
   } else {
     Call& call = found->second.call;
@@ -243,7 +223,6 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
     sent_.erase(found);
   }
   DropAnswered();
-  if (line != 0) LeaveLine(line, now_us);
   return origin;
 }
 
@@ -253,47 +232,15 @@ void Forwarder::SendAgain(Tracked tracked, int64_t now_us) {
   node_.peers().Nudge(tracked.call.to, now_us);
   const int64_t took_us = std::max(tracked.needs_us, now_us - tracked.sent_us);
   tracked.needs_us = std::max(tracked.needs_us, std::min(2 * took_us, cluster::kLongestWorkUs));
-  if (tracked.line != 0) {
-    Line& line = lines_.at(tracked.line);
-    line.waiting.push_back(std::move(tracked));
-    return;
-  }
+  const Call& call = tracked.call;
+  // A pop for a client that is gone would take an item that nobody gets.
+  const bool is_in_vain = call.options.writes == nullptr && call.command->HasFlag(kBlocking);
+  if (!call.command->HasFlag(kReadOnly) &&
+      (is_in_vain || HasOtherWay(call) || !node_.peers().health().Answers(call.to) ||
+       IsSilent(call.to, now_us)))
+    return lost_.push_back({std::move(tracked.call), ErrorReply(kTooLate)});
   const Window window = OpenWindow(tracked.call.to, tracked.needs_us, now_us);
   Send(std::move(tracked), window, now_us);
-}
-
-void Forwarder::LeaveLine(uint64_t id, int64_t now_us) {
-  const auto found = lines_.find(id);
-  Line& line = found->second;
-  if (--line.under_way > 0) return;
-  std::vector<Tracked> waiting = std::exchange(line.waiting, {});
-  if (!waiting.empty()) {
-    std::ranges::sort(waiting, {}, &Tracked::number);
-    const int64_t length_us = std::ranges::max_element(waiting, {}, &Tracked::needs_us)->needs_us;
-    line.window = OpenWindow(waiting[0].call.to, length_us, now_us);
-    line.closes_us = now_us + length_us;
-  }
-  const bool has_other_way = std::ranges::any_of(waiting, [this](const Tracked& write) {
-    return write.sent_us != 0 && HasOtherWay(write.call);
-  });
-  for (Tracked& write : waiting) {
-    const cluster::NodeId to = write.call.to;
-    // A pop for a client that is gone would take an item that nobody gets. A script of a chain has
-    // missed its sequence number.
-    const bool is_in_vain = (!line.key && write.call.command->HasFlag(kBlocking)) ||
-                            FollowsInChain(*write.call.command, write.call.options);
-    if (is_in_vain || has_other_way || !node_.peers().health().Answers(to) ||
-        IsSilent(to, now_us)) {
-      lost_.push_back({std::move(write.call), UnsentReply()});
-      continue;
-    }
-    if (write.sent_us == 0) write.patient_until_us += now_us - write.began_us;
-    ++line.under_way;
-    Send(std::move(write), line.window, now_us);
-  }
-  if (line.under_way > 0) return;
-  if (line.key) line_of_.erase(*line.key);
-  lines_.erase(found);
 }
 
 void Forwarder::DropAnswered() {
@@ -302,20 +249,10 @@ void Forwarder::DropAnswered() {
 
 void Forwarder::Forget(const cluster::SessionContext& session) {
   for (auto& [sequence, tracked] : sent_) tracked.call.options.Forget(session);
-  for (auto& [id, line] : lines_) {
-    for (Tracked& write : line.waiting) write.call.options.Forget(session);
-    if (!line.key || line.key->first != &session.writes()) continue;
-    line_of_.erase(*line.key);
-    line.key.reset();
-  }
 }
 
 bool Forwarder::HasCallBefore(uint64_t number) const {
-  const auto is_before = [number](const Tracked& each) { return each.number < number; };
-  return std::ranges::any_of(sent_, [&](const auto& each) { return is_before(each.second); }) ||
-         std::ranges::any_of(lines_, [&](const auto& each) {
-           return std::ranges::any_of(each.second.waiting, is_before);
-         });
+  return std::ranges::any_of(sent_, [=](const auto& each) { return each.second.number < number; });
 }
 
 bool Forwarder::Awaits(cluster::NodeId coordinator) const {
@@ -334,38 +271,30 @@ std::vector<uint64_t> Forwarder::SentTo(cluster::NodeId peer) const {
   return sequences;
 }
 
-void Forwarder::PeerDown(cluster::NodeId peer, int64_t now_us) {
+void Forwarder::PeerDown(cluster::NodeId peer) {
   probes_.erase(peer);
   for (const uint64_t sequence : SentTo(peer)) {
     Tracked& tracked = sent_.at(sequence);
     tracked.is_cut_off = true;
-    if (tracked.call.command->HasFlag(kReadOnly)) {
-      Lose(sequence, now_us);
-    } else if (tracked.line != 0) {
-      lines_.at(tracked.line).closes_us = 0;
-    }
+    if (tracked.call.command->HasFlag(kReadOnly)) Lose(sequence);
   }
 }
 
-void Forwarder::Lose(uint64_t sequence, int64_t now_us) {
+void Forwarder::Lose(uint64_t sequence) {
   const bool reads = sent_.at(sequence).call.command->HasFlag(kReadOnly);
-  End(sequence, reads ? std::nullopt : std::optional(ErrorReply(kWriteOfLostCoordinator)), now_us);
+  End(sequence, reads ? UnsentReply() : ErrorReply(kWriteOfLostCoordinator));
 }
 
-void Forwarder::End(uint64_t sequence, std::optional<Reply> reply, int64_t now_us) {
+void Forwarder::End(uint64_t sequence, Reply reply) {
   const auto found = sent_.find(sequence);
-  const uint64_t line = found->second.line;
+  storage::Check(found != sent_.end(), "a call ends once");
   lost_.push_back({std::move(found->second.call), std::move(reply)});
   sent_.erase(found);
   DropAnswered();
-  if (line != 0) LeaveLine(line, now_us);
 }
 
 void Forwarder::Postpone(int64_t by_us) {
   for (auto& [sequence, tracked] : sent_) tracked.patient_until_us = PatientUntil(tracked) + by_us;
-  for (auto& [id, line] : lines_) {
-    for (Tracked& write : line.waiting) write.patient_until_us = PatientUntil(write) + by_us;
-  }
   for (auto& [peer, probe] : probes_) probe.answer_by_us += by_us;
 }
 
@@ -387,7 +316,7 @@ void Forwarder::OnTime(int64_t now_us) {
   const int64_t for_calls_us =
       std::min(kUsForEachCall * std::ssize(sent_), cluster_.rpc_timeout_us / 5);
   next_look_us_ = now_us + std::max({cluster_.rpc_timeout_us / 50, for_calls_us, int64_t{1000}});
-  for (const uint64_t sequence : LookAtOverdue(now_us)) Lose(sequence, now_us);
+  for (const uint64_t sequence : LookAtOverdue(now_us)) Lose(sequence);
 }
 
 // Returns the sequence numbers of the calls that are lost. For each coordinator, only the kOldest

@@ -5,11 +5,6 @@
 // coordinator reads a write after the window, it does nothing, and the write is sent again with a
 // longer window.
 //
-// One client's writes at one coordinator form a *line*, and the writes of a line that are under way
-// share one window. So if one write comes too late, all later ones do too, and none overtakes it.
-// When the window is nearly over, further writes wait here. They are sent in order when all earlier
-// ones are answered.
-//
 // All times are in microseconds of a monotonic clock.
 #pragma once
 
@@ -50,13 +45,12 @@ class Forwarder {
       return {options.database, key_index == 0 ? "" : args.at(key_index)};
     }
   };
-  // A call that its coordinator is not going to answer. If the call is a plain SET with
-  // `options.stamp`, it is still listed in AwaitedVersions (awaited_versions.h). The caller of
+  // A call that its coordinator has refused, or is not going to answer. If the call is a plain SET
+  // with `options.stamp`, it is still listed in AwaitedVersions (awaited_versions.h). The caller of
   // TakeLost has to remove it from there.
   struct Lost {
     Call call;
-    // The error for the client, or nullopt if the call is a read, which another node can serve.
-    std::optional<Reply> reply;
+    Reply reply;  // the error for the client, unless the call goes again
   };
 
   // All references must outlive this object.
@@ -78,13 +72,13 @@ class Forwarder {
                                 const ReplySummary& summary, int64_t now_us);
   // Call after the turn's commit. Sends the commands that were held back so that the copies of this
   // turn's writes are sent before them.
-  void Committed(int64_t now_us);
+  void Committed();
   void Forget(const cluster::SessionContext& session);
 
   // Call when the link to `peer` has broken. The reads sent to it are lost at once. The writes
   // count as lost only when their window has ended, since the peer, or the holder to which it has
   // relayed them, may still run them.
-  void PeerDown(cluster::NodeId peer, int64_t now_us);
+  void PeerDown(cluster::NodeId peer);
   // Extends the waits for replies by `by_us`. Call it when this node was too busy to read its links
   // for that long.
   void Postpone(int64_t by_us);
@@ -96,7 +90,6 @@ class Forwarder {
   bool Awaits(cluster::NodeId coordinator) const;
   // Calls are numbered in the order of Forward.
   uint64_t next_number() const { return next_number_; }
-  uint64_t next_sequence() const { return next_sequence_; }
   bool HasCallBefore(uint64_t number) const;
 
  private:
@@ -111,23 +104,12 @@ class Forwarder {
   struct Tracked {
     Call call;
     uint64_t number = 0;  // numbers the commands in the order in which they were given to Forward
-    uint64_t line = 0;    // the id of the write's line in lines_, or 0 if it is in none
     int64_t began_us = 0;
     int64_t patient_until_us = 0;  // when the wait for the reply ends; PatientUntil may extend it
     int64_t needs_us = 0;  // the length of window that the command needs when it is sent next
     int64_t sent_us = 0;   // when the command was last sent, or 0 if it has not been sent yet
     Window window{};
     bool is_cut_off = false;  // the link has broken since the command was sent
-  };
-  using LineKey = std::pair<const cluster::OwnWrites*, cluster::NodeId>;
-  struct Line {
-    std::optional<LineKey> key;  // the line's key in line_of_, or nullopt if the client is gone
-    Window window{};
-    int64_t closes_us = 0;  // the end of the window, on this node's clock
-    // The number of writes that are sent and not answered. When it falls to 0, the waiting writes
-    // are sent, or the line is removed if there are none.
-    size_t under_way = 0;
-    std::vector<Tracked> waiting{};
   };
   // The last Ping that was sent to a node to find out whether it is alive. When the reply to a
   // command is overdue, its coordinator gets such a Ping.
@@ -141,14 +123,12 @@ class Forwarder {
   Window OpenWindow(cluster::NodeId to, int64_t length_us, int64_t now_us) const;
   Window WindowOfRelay(const Call& call, int64_t now_us) const;
   bool HasOtherWay(const Call& call) const;
-  void JoinLine(Tracked&& write, int64_t now_us);
   void Send(Tracked&& tracked, const Window& window, int64_t now_us);
   bool Transmit(uint64_t sequence, const Call& call, const Window& window);
   void TellSession(const Call& call);
   void SendAgain(Tracked tracked, int64_t now_us);
-  void LeaveLine(uint64_t id, int64_t now_us);
-  void Lose(uint64_t sequence, int64_t now_us);
-  void End(uint64_t sequence, std::optional<Reply> reply, int64_t now_us);
+  void Lose(uint64_t sequence);
+  void End(uint64_t sequence, Reply reply);
   void DropAnswered();
   std::vector<uint64_t> LookAtOverdue(int64_t now_us);
   void AskForSignOfLife(cluster::NodeId peer, int64_t now_us);
@@ -168,8 +148,6 @@ class Forwarder {
   // be answered already, and so be missing from sent_.
   std::deque<uint64_t> in_order_;
   std::vector<uint64_t> behind_copies_;
-  boost::unordered_flat_map<uint64_t, Line> lines_;  // by the `number` of the line's first write
-  boost::unordered_flat_map<LineKey, uint64_t> line_of_;
   std::map<cluster::NodeId, Probe> probes_;
   int64_t next_look_us_ = 0;
   std::vector<Lost> lost_;

@@ -19,16 +19,21 @@ bool HasLostNothing(cluster::Replica& store, const CoordinatedCall& call, size_t
 
 }  // namespace
 
+uint64_t VersionOf(std::span<const cluster::KeyRef> keys, cluster::Replica& store) {
+  uint64_t sum = 0;
+  for (const cluster::KeyRef& ref : keys) sum += store.VersionOf(ref);
+  return sum;
+}
+
 bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
                                const CallOptions& options, cluster::Time now) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   return node_.leases().Allows(partition, options.levels, now.monotonic_us) &&
          (!store_.open_keys().Has(ref) || MayShowOpen(ref, partition, now)) &&
-         (store_.block_records().IntentOn(ref) != cluster::IntentState::kPending ||
+         (store_.block_records().IntentOn(ref) == cluster::IntentState::kNone ||
           IsPlanted(Mutation::kReadsPastIntent)) &&
          (!store_.pages().has_any() || store_.page_work().Prepare(ref, needs)) &&
-         (options.session == nullptr || (!options.session->IsAsking(partition) &&
-                                         HasReceived(options.session->Find(ref), partition)));
+         (options.session == nullptr || HasReceived(options.session->Find(ref), partition));
 }
 
 // The holder may read its own open entries under its lease, as the reply waits for their release.

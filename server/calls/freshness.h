@@ -4,11 +4,15 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 
 #include "cluster/coordinator/node.h"
 #include "server/calls/coordinated_call.h"
 
 namespace cartwheel::server {
+
+// Returns ReplySummary::version of a read that has just run on these keys.
+uint64_t VersionOf(std::span<const cluster::KeyRef> keys, cluster::Replica& store);
 
 class Freshness {
  public:

@@ -5,6 +5,7 @@
 
 #include "resp/reply_values.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 
@@ -19,6 +20,30 @@ std::vector<std::vector<std::string_view>> SplitByKey(const Command& command, Ar
     part.insert(part.end(), behind.begin(), behind.end());
   }
   return parts;
+}
+
+SplitCommand SplitByPlace(const Command& command, Args args,
+                          const std::function<PartPlace(std::string_view key)>& place_of) {
+  storage::Check(command.gather != Gather::kNever, "the command can be split");
+  const auto step = static_cast<size_t>(command.keys.step);
+  const Args behind = ArgsBehindKeys(command, args);
+  SplitCommand split;
+  auto& parts = split.parts;
+  split.part_of_key.reserve(args.size() / step);
+  for (Args rest = args.subspan(1); rest.size() >= step + behind.size();
+       rest = rest.subspan(step)) {
+    const PartPlace place = place_of(rest[0]);
+    auto part = command.gather == Gather::kReplies
+                    ? parts.end()
+                    : std::ranges::find(parts, place, &CommandPart::place);
+    if (part == parts.end()) part = parts.insert(part, {place, {args[0]}});
+    for (const std::string_view word : rest.first(step)) part->args.push_back(word);
+    split.part_of_key.push_back(static_cast<size_t>(part - parts.begin()));
+  }
+  for (CommandPart& part : parts) {
+    for (const std::string_view word : behind) part.args.push_back(word);
+  }
+  return split;
 }
 
 std::vector<std::string_view> WithOnlyKey(const Command& command, Args args, size_t key) {

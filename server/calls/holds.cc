@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "cluster/base/stored_name.h"
+#include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "server/text/text.h"
 #include "storage/mutation.h"
@@ -18,9 +19,10 @@ bool HeedsBlocks(const CoordinatedCall& call) {
   return call.step == nullptr || call.step->takes_holds();
 }
 
-// Whether the call must not go on beside an overdue intent. The intent may renew an expiry.
+// Whether the call must not go on beside any intent. The intent may renew an expiry.
 bool NeedsOutcome(const CoordinatedCall& call) {
-  return call.ordering == Ordering::kLinearizable ||
+  return call.ordering_of_client() >= Ordering::kInHome ||
+         (IsBlock(*call.command) && call.step == nullptr) ||
          std::holds_alternative<DeleteExpiredOp>(call.request.operation);
 }
 
@@ -116,7 +118,7 @@ std::optional<CallStage> Holds::CheckKeys(CoordinatedCall& call, cluster::Time n
     const IntentState intent =
         IsPlanted(Mutation::kWritesPastIntent) ? IntentState::kNone : records_.IntentOn(ref);
     if (intent == IntentState::kPending) return Await(ref, AgeOf(call, now), call.id);
-    if (intent == IntentState::kOverdue && NeedsOutcome(call)) return call.Fail(kInDoubt);
+    if (!Passes(call, intent)) return call.Fail(kInDoubt);
     const auto held = held_.find(ref);
     if (held == held_.end() || (call.step != nullptr && held->second.branch == call.step->branch))
       continue;
@@ -127,12 +129,34 @@ std::optional<CallStage> Holds::CheckKeys(CoordinatedCall& call, cluster::Time n
   return std::nullopt;
 }
 
+// Whether the call may go on, if the intent is not pending. It is sloppy then.
+bool Holds::Passes(CoordinatedCall& call, IntentState intent) {
+  if (intent == IntentState::kNone) return true;
+  const cluster::Levels& levels = call.options.levels;
+  const size_t majority = cluster::MajorityOf(levels.n);
+  if ((!config_.dyn_undecided && (intent != IntentState::kPassable || NeedsOutcome(call))) ||
+      (levels.pr >= majority && levels.pw >= majority))
+    return false;
+  counts_.sloppy_without_majority += std::exchange(call.has_passed_intent, true) ? 0 : 1;
+  return true;
+}
+
+// On busy keys each look may find another intent. A validated read soon becomes a block instead.
 std::optional<CallStage> Holds::CheckBeforeRead(CoordinatedCall& call, cluster::Time now) {
+  constexpr int64_t kMostDeadlines = 30;
   if (!records_.has_intents() || !HeedsBlocks(call) || IsPlanted(Mutation::kReadsPastIntent))
     return std::nullopt;
   for (const cluster::KeyRef& ref : call.request.keys) {
-    if (records_.IntentOn(ref) == IntentState::kPending && !HasWaitedOut(call, now))
-      return Await(ref, BlockAge{}, call.id);
+    const IntentState intent = records_.IntentOn(ref);
+    if (intent != IntentState::kPending) {
+      if (!Passes(call, intent)) return call.Fail(kInDoubt);
+      continue;
+    }
+    const bool has_waited = call.met_block_ms != 0;
+    if (call.only_reads() &&
+        (HasWaited(call, kMostDeadlines, now) || (has_waited && call.options.wants_version)))
+      return call.Fail(ErrorReply(kHoldsLost));
+    return Await(ref, BlockAge{}, call.id);
   }
   return std::nullopt;
 }
@@ -142,18 +166,16 @@ std::optional<CallStage> Holds::CheckAfterRead(CoordinatedCall& call, cluster::T
   const IntentState intent = std::exchange(call.reads.intent, IntentState::kNone);
   if (intent == IntentState::kNone || !HeedsBlocks(call) || IsPlanted(Mutation::kReadsPastIntent))
     return std::nullopt;
-  if (intent == IntentState::kPending && !HasWaitedOut(call, now)) {
+  if (intent == IntentState::kPending && !HasWaited(call, 1, now)) {
     polling_.emplace_back(now.monotonic_us + kAgainAfterUs, call.id);
     return CallStage::kAwaitsBlock;
   }
-  return NeedsOutcome(call) ? std::optional(call.Fail(kInDoubt)) : std::nullopt;
+  return Passes(call, intent) ? std::nullopt : std::optional(call.Fail(kInDoubt));
 }
 
-// On busy keys each look may find another intent. After the deadline, those that are still pending
-// are younger than the call, which may therefore come before their blocks.
-bool Holds::HasWaitedOut(CoordinatedCall& call, cluster::Time now) const {
+bool Holds::HasWaited(CoordinatedCall& call, int64_t deadlines, cluster::Time now) const {
   if (call.met_block_ms == 0) call.met_block_ms = now.unix_ms;
-  return now.unix_ms > call.met_block_ms + config_.dyn_deadline;
+  return now.unix_ms > call.met_block_ms + deadlines * config_.dyn_deadline;
 }
 
 CallStage Holds::Await(const cluster::KeyRef& ref, BlockAge age, CallId call) {

@@ -3,7 +3,8 @@
 //
 // A call waits for an older holder, and takes the key from a younger one ("wound-wait" of
 // Rosenkrantz, Stearns and Lewis, 1978). So no blocks wait for each other in a circle, and the
-// oldest one always goes on. All calls wait for an intent, whose block needs no more keys.
+// oldest one always goes on. All calls wait for an intent, whose block needs no more keys. No
+// clock ends that wait. While a team of the block is cut off, IntentState says what calls do.
 //
 // A call also meets the holder of each pattern key (block_record.h) that covers one of its keys.
 // That holder takes the pattern key in one step, which stops new calls. With a second step it meets
@@ -33,9 +34,9 @@ class Holds {
     BlockAge age;
   };
 
-  // Both references must outlive this object.
-  Holds(const cluster::BlockRecords& records, const Config& config)
-      : records_(records), config_(config) {}
+  // All references must outlive this object.
+  Holds(const cluster::BlockRecords& records, const Config& config, CallCounts& counts)
+      : records_(records), config_(config), counts_(counts) {}
 
   // ---- branches
 
@@ -81,11 +82,13 @@ class Holds {
                       std::vector<StoredKey>& keys) const;
   void Erase(KeyMap<Holder>::iterator held);
   std::optional<CallStage> CheckKeys(CoordinatedCall& call, cluster::Time now);
-  bool HasWaitedOut(CoordinatedCall& call, cluster::Time now) const;
+  bool HasWaited(CoordinatedCall& call, int64_t deadlines, cluster::Time now) const;
+  bool Passes(CoordinatedCall& call, cluster::IntentState intent);
   CallStage Await(const cluster::KeyRef& ref, BlockAge age, CallId call);
 
   const cluster::BlockRecords& records_;
   const Config& config_;
+  CallCounts& counts_;
   KeyMap<Holder> held_;
   std::set<StoredKey> pattern_keys_;  // those of `held_`
   std::vector<BranchId> broken_;

@@ -22,6 +22,7 @@ struct ForPeer {
   cluster::NodeId gateway;
   uint64_t sequence;
   int64_t arrived_us;
+  uint64_t line = 0;  // LinePlace::line
   bool takes_long_reply = false;
 };
 // ForGatherer is the origin of the call for a part of a command on many keys. ForWalk is the
@@ -52,8 +53,25 @@ struct ForRelay {
   uint64_t call;
 };
 
+// The origin of a part of a validated read (validated_reads.h).
+struct ForValidation {
+  uint64_t read;
+  size_t part;
+};
+// The origin of a batch of a client's calls (pipelines.h).
+struct ForBatch {
+  SessionId session;
+};
+
 using Origin = std::variant<ReplyPlace, ForPeer, ForGatherer, ForWalk, ForDecision, ForWait,
-                            ForStep, ForRelay>;
+                            ForStep, ForRelay, ForValidation, ForBatch>;
+
+// A call has run at this node. Its reply may still wait for other nodes, but no later call of its
+// team can come before it any more.
+struct Run {
+  cluster::Term term = cluster::kNoTerm;  // of its entry, if it has one
+  size_t reply_bytes = 0;
+};
 
 using WriteRanges = boost::container::small_vector<cluster::WriteRange, 1>;
 

@@ -44,8 +44,8 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
 // Fills local_request_. Returns false unless this replica can answer it at once.
 inline bool ReadPhase::ParseLocalRead(const Command& command, Args args, const CallOptions& options,
                                       cluster::Time now) {
-  if (command.parse == nullptr || ReadsByPattern(command, args) || parts_.queue.keeps_any_order() ||
-      MayBlock(command, args) || !executor_.Parse(command, args, options.database, local_request_))
+  if (command.parse == nullptr || ReadsByPattern(command, args) || MayBlock(command, args) ||
+      !executor_.Parse(command, args, options.database, local_request_))
     return false;
   return std::ranges::all_of(local_request_.keys, [&](const cluster::KeyRef& ref) {
     return parts_.freshness.MayReadLocally(ref, command.needs, options, now);
@@ -59,12 +59,28 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
     return parts_.freshness.NoteLocalRead(ref, record, options, now, read.shown);
   };
+  const size_t reply_began = reply.size();
   const auto summary = RunOnReplica(local_request_, learn, now, reply);
   if (!summary) return false;
+  if (!read.shown.empty()) {
+    // While it waits for a release in one team, its keys in another one could change.
+    if (!IsOfOneTeam(local_request_)) {
+      reply.TakeBack(reply_began, reply.size());
+      return false;
+    }
+    read.partition = read.shown[0].partition;
+  }
   read.summary = *summary;
   parts_.counts.lone_reads += local_request_.keys.size();
   parts_.counts.sloppy_by_wish += options.levels.reads_any_owner() ? 1 : 0;
   return true;
+}
+
+bool ReadPhase::IsOfOneTeam(const OperationRequest& request) const {
+  const cluster::Partition first = cluster::PartitionOfKey(request.keys[0].key);
+  return std::ranges::all_of(std::span(request.keys).subspan(1), [&](const cluster::KeyRef& ref) {
+    return node_.routing().HaveOneTeam(first, cluster::PartitionOfKey(ref.key));
+  });
 }
 
 bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions& options,
@@ -78,13 +94,15 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
   };
   if (!seen.empty() && !std::ranges::all_of(keys, has_seen)) return false;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
-    NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
+    if (&command != &kVersions)
+      NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
     return parts_.freshness.NoteLocalRead(ref, record, options, now, shown);
   };
   resp::ReplyWriter reply(result.reply.bytes, options.protocol);
   const auto summary = RunOnReplica(local_request_, learn, now, reply);
   if (!summary) return false;
   result.reply.summary = *summary;
+  if (options.wants_version) result.reply.summary.version = VersionOf(keys, store_);
   result.reply.uncommitted = executor_.uncommitted() || node_.has_staged();
   parts_.counts.lone_reads += keys.size();
   return true;
@@ -120,25 +138,12 @@ std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, c
 
 // The lease has to cover all keys. If only some were read here, the reply could show a part of an
 // atomic block: the keys read here from before the block, and the others from after it.
-//
-// While a client's reads ask other nodes, its later reads of these partitions must ask too. So the
-// client waits for its replies if it could read alone afterwards.
 bool ReadPhase::MayReadLocally(CoordinatedCall& call, cluster::Time now) {
-  cluster::SessionContext* const session = call.options.session;
-  CallOptions options{.levels = call.options.levels};
-  bool has_leases = true;
-  bool is_asking = false;
-  for (size_t key = 0; key < call.request.keys.size(); ++key) {
-    const cluster::Partition partition = call.PartitionOf(key);
-    has_leases &=
-        parts_.freshness.MayReadLocally(call.request.keys[key], call.command->needs, options, now);
-    is_asking |= session != nullptr && !call.reads.is_first_to_ask && session->IsAsking(partition);
-  }
-  if (has_leases && !is_asking) return parts_.freshness.HasAllSeen(call);
-  NoteAsking(call);
-  if (session != nullptr)
-    session->asking()->keeps_from_reading_alone |= has_leases || IsLeaseComing(call, now);
-  return false;
+  const CallOptions options{.levels = call.options.levels};
+  bool has_leases = true;  // each call asks for a lease
+  for (const cluster::KeyRef& ref : call.request.keys)
+    has_leases &= parts_.freshness.MayReadLocally(ref, call.command->needs, options, now);
+  return has_leases && parts_.freshness.HasAllSeen(call);
 }
 
 bool ReadPhase::IsLeaseComing(const CoordinatedCall& call, cluster::Time now) const {
@@ -164,6 +169,7 @@ std::vector<CallId> ReadPhase::TakeAfterLeases(cluster::Time now) {
 // The lease takes one round trip, and a probe at the holder two.
 std::optional<CallStage> ReadPhase::ReadCallLocally(CoordinatedCall& call, cluster::Time now) {
   if (const auto next = parts_.holds.CheckBeforeRead(call, now)) return next;
+  if (call.options.needs_entry && !call.options.levels.reads_any_owner()) return std::nullopt;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& read) {
     return parts_.freshness.NoteLocalRead(call, ref, read, now);
   };
@@ -171,17 +177,15 @@ std::optional<CallStage> ReadPhase::ReadCallLocally(CoordinatedCall& call, clust
   const auto summary = !ReadsByPattern(*call.command, call.args) && MayReadLocally(call, now)
                            ? RunOnReplica(call.request, learn, now, reply)
                            : std::nullopt;
-  if (!summary && IsLeaseComing(call, now)) {
-    NoteAsking(call);
-    return CallStage::kAwaitsLease;
-  }
+  if (!summary && IsLeaseComing(call, now)) return CallStage::kAwaitsLease;
   (summary ? parts_.counts.lone_reads : parts_.counts.asked_reads) += call.request.keys.size();
   if (!summary) {
     call.reads.shown.clear();
-    NoteAsking(call);
     return std::nullopt;
   }
   call.result.reply.summary = *summary;
+  if (call.options.wants_version && call.options.is_exact)
+    call.result.reply.summary.version = VersionOf(call.request.keys, store_);
   return call.Finish(executor_.uncommitted() || node_.has_staged());
 }
 
@@ -191,7 +195,7 @@ bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
            !store_.IsDamaged(ref) && !store_.IsDue(ref, now.unix_ms);
   };
   if (!IsBlock(*call.command) || !call.command->HasFlag(kReadOnly) ||
-      call.options.session == nullptr || parts_.queue.keeps_any_order() ||
+      call.options.session == nullptr || call.options.needs_entry ||
       !std::ranges::all_of(call.request.keys, may_read))
     return false;
   for (const cluster::KeyRef& ref : call.request.keys) {
@@ -225,15 +229,6 @@ bool ReadPhase::DoubtsOwnCopy(const CoordinatedCall& call, size_t key, cluster::
          });
 }
 
-void ReadPhase::NoteAsking(CoordinatedCall& call) {
-  if (call.options.session == nullptr) return;
-  auto& asking = call.options.session->asking();
-  call.reads.is_first_to_ask |= !asking;
-  if (!asking) asking = cluster::SessionContext::Asking{};
-  for (size_t key = 0; key < call.request.keys.size(); ++key)
-    asking->partitions.set(call.PartitionOf(key));
-}
-
 CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   CallReads& reads = call.reads;
   storage::Check(reads.awaited == 0, "a call has one round of reads under way");
@@ -248,13 +243,8 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   }
   if (wanted.empty()) wanted.push_back(0);
   if (!std::ranges::all_of(
-          wanted, [&](size_t key) { return node_.quiet().Allows(call.request.keys[key]); })) {
-    if (call.access == Access::kRead) {
-      NoteAsking(call);
-      parts_.queue.KeepOrderBehind(call);
-    }
+          wanted, [&](size_t key) { return node_.quiet().Allows(call.request.keys[key]); }))
     return parts_.quiet.Await(call, CallStage::kStart);
-  }
   if (call.under_term) call.under_term->has_read = true;
   reads.only = nullptr;
   reads.merged.clear();
@@ -265,7 +255,6 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
   // With R=1 the read begins with this replica. It asks other replicas only if the client has seen
   // a write that this replica lacks.
   cluster::Levels levels = Freshness::LevelsToRead(call);
-  if (call.only_reads()) NoteAsking(call);
   // A blind write asks only for the lost writes that its client's session has left out. All owners
   // had these, so any complete one will do.
   if (IsSloppyBlindWrite(call)) levels.r = 1;
@@ -292,7 +281,7 @@ CallStage ReadPhase::Begin(CoordinatedCall& call, cluster::Time now) {
       return call.Fail(kTooManyRequests);
     }
     if (has_pages && call.access == Access::kRead && node_.reads().ReadsPages(*request))
-      parts_.queue.KeepOrderBehind(call);
+      parts_.queue.NoteCatchUp(call);
     awaited_.emplace(*request, Part{call.id, i});
     ++reads.awaited;
   }

@@ -26,6 +26,7 @@ namespace cartwheel::server {
 struct LocalRead {
   ReplySummary summary;
   ShownEntries shown;
+  cluster::Partition partition = 0;  // of its first key, if `shown` is not empty
 };
 
 class ReadPhase {
@@ -58,10 +59,6 @@ class ReadPhase {
   // Whether the call is a read-only script of this node's client that can run at once, because the
   // lease covers all of its keys. If so, they count as read.
   bool ReadsBlockLocally(CoordinatedCall& call, cluster::Time now);
-  // Notes in the client's session that a read of the call's partitions is under way. The client's
-  // later writes to these partitions then wait for the read, also those that other nodes
-  // coordinate.
-  static void NoteAsking(CoordinatedCall& call);
 
   CallStage Begin(CoordinatedCall& call, cluster::Time now);
   // Returns the call if `done` ends the last of its reads, or else nullptr.
@@ -91,6 +88,7 @@ class ReadPhase {
   template <typename Learn>
   std::optional<ReplySummary> RunOnReplica(OperationRequest& request, const Learn& learn,
                                            cluster::Time now, resp::ReplyWriter& reply);
+  bool IsOfOneTeam(const OperationRequest& request) const;
   bool NeedsKnowledge(const CoordinatedCall& call) const;
   bool DoubtsOwnCopy(const CoordinatedCall& call, size_t key, cluster::Time now) const;
   bool MayReadLocally(CoordinatedCall& call, cluster::Time now);

@@ -57,6 +57,10 @@ class RememberedReplies {
     }
     return true;
   }
+  bool Has(uint64_t sequence) const {
+    return sequence >> kCountBits == boot_ && IndexOf(sequence) &&
+           !IsPlanted(Mutation::kForwardsTwice);
+  }
   void Finish(uint64_t sequence, Reply reply, WriteRanges writes) {
     const auto index = IndexOf(sequence);
     if (!index || reply.bytes.size() > kLongestReply) return;

@@ -11,9 +11,10 @@
 
 namespace cartwheel::server {
 
-Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordinator,
-               CallResults& results)
-    : cluster_(driver.options()),
+Router::Router(const Config& config, NodeDriver& driver, cluster::Replica& store,
+               Coordinator& coordinator, CallResults& results)
+    : config_(config),
+      cluster_(driver.options()),
       node_(driver.node()),
       store_(store),
       coordinator_(coordinator),
@@ -23,9 +24,9 @@ Router::Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordin
 // ---- where a command runs
 
 CallPlan Router::PlanFor(const Command& command, Args args, std::span<const size_t> keys,
-                         const CallOptions& options, CallHistory history) {
+                         const CallOptions& options, CallHistory history, cluster::Time now) {
   const CallShape shape = ShapeOf(command, args, keys.size(), history);
-  return PlanOf(shape, PlacesOf(shape, command, args, keys, options));
+  return PlanOf(shape, PlacesOf(shape, command, args, keys, options, now));
 }
 
 inline CallShape Router::ShapeOf(const Command& command, Args args, size_t keys,
@@ -35,56 +36,70 @@ inline CallShape Router::ShapeOf(const Command& command, Args args, size_t keys,
           .ordering = ordering,
           .keys = keys,
           .only_reads = command.HasFlag(kReadOnly),
-          .may_become_block = command.HasFlag(kWrite) && keys <= kMostKeysOfBlock,
           .is_block = IsBlock(command),
           .can_be_split = command.gather != Gather::kNever,
-          .stands_in_line = Coordinator::StandsInLine(command, ordering, keys),
           .finds_keys = ReadsByPattern(command, args) || command.HasTrait(kCarriesSwap),
+          .flushes = command.HasTrait(kCarriesFlush),
           .has_unnamed_keys = !tagging().empty() && UsesUnnamedKeys(command, args)};
 }
 
 inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command, Args args,
-                                  std::span<const size_t> keys, const CallOptions& options) {
+                                  std::span<const size_t> keys, const CallOptions& options,
+                                  cluster::Time now) {
   const cluster::Routing& routing = node_.routing();
   KeyPlaces places{.self = cluster_.self,
                    .is_one_team = routing.IsOneTeam(),
-                   .has_tag_rules = !tagging().empty(),
-                   .has_writes_back = coordinator_.has_own_in_line()};
+                   .has_tag_rules = !tagging().empty()};
   const cluster::KeyRef first{options.database, keys.empty() ? "" : args[keys[0]]};
   const auto others = keys.subspan(keys.empty() ? 0 : 1);
-  if (!places.is_one_team && (!others.empty() || shape.has_unnamed_keys)) {
-    places.is_all_well = shape.may_become_block && routing.IsAllWellAtHome();
-    places.has_several_teams = !std::ranges::all_of(
-        others, [&](size_t index) { return routing.AreOfOneTeam(first.key, args[index]); });
+  const auto is_of_first_team = [&](size_t index) {
+    return routing.AreOfOneTeam(first.key, args[index]);
+  };
+  if (!places.is_one_team && !std::ranges::all_of(others, is_of_first_team)) {
+    places.has_several_teams = true;
+    places.is_cut_off =
+        shape.can_be_split && !shape.only_reads && IsCutOff(args, keys, options.levels, now);
+    return places;
   }
-  const bool is_later = shape.history.attempt == CallAttempt::kLater;
-  if (shape.wants_term() || is_later)
+  if (shape.wants_term() || shape.history.is_later) {
     places.decider = routing.TowardsHolderOf(first, options.levels);
-  if (shape.wants_term()) {
-    places.is_moving =
-        places.decider != places.self && std::ranges::any_of(keys, [&](size_t index) {
-          return node_.ring().IsMovingAnywhere(cluster::PartitionOfKey(args[index]));
-        });
+    return places;
   }
-  if (shape.wants_term() || is_later || keys.empty()) return places;
+  if (keys.empty()) return places;
 
   places.of_first_key = CoordinatorOf(command, shape.ordering, first, options.levels);
-  places.has_several_nodes = !std::ranges::all_of(others, [&](size_t index) {
+  for (const size_t index : others) {
     const cluster::KeyRef ref{options.database, args[index]};
     const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
-    if (partition == cluster::PartitionOfKey(first.key)) return true;
-    const bool needs_own_term =
-        !shape.only_reads &&
-        !node_.ring().teams().AreOfOne(partition, cluster::PartitionOfKey(first.key));
-    return !needs_own_term &&
-           CoordinatorOf(command, shape.ordering, ref, options.levels) == places.of_first_key;
-  });
-  if (shape.only_reads && places.has_several_nodes && !places.has_several_teams)
-    places.coordinator = routing.TowardsHolderOf(first);
+    const cluster::Partition of_first = cluster::PartitionOfKey(first.key);
+    if (partition == of_first) continue;
+    places.may_part |=
+        node_.ring().IsMovingAnywhere(partition) || node_.ring().IsMovingAnywhere(of_first);
+    places.has_several_nodes |=
+        shape.only_reads &&
+        CoordinatorOf(command, shape.ordering, ref, options.levels) != places.of_first_key;
+  }
+  if (places.has_several_nodes) places.coordinator = routing.TowardsHolderOf(first);
   if (shape.only_reads && shape.history.is_only_call && others.empty() &&
       places.of_first_key == places.self)
     places.with_index = OwnerWithIndex(command, first);
   return places;
+}
+
+// Whether a write that merges would be sloppy in one of the keys' teams (TermPhase).
+bool Router::IsCutOff(Args args, std::span<const size_t> keys, const cluster::Levels& levels,
+                      cluster::Time now) const {
+  const size_t majority = cluster::MajorityOf(node_.ring().copies());
+  if ((levels.writes_in_home && !node_.ring().is_home()) ||
+      (levels.pr >= majority && levels.pw >= majority))
+    return false;
+  const bool waits = !config_.dyn_undecided && !levels.writes_any_node() &&
+                     node_.peers().version().AllSpeak(cluster::kExactProtocol);
+  return std::ranges::any_of(keys, [&](size_t index) {
+    const cluster::Way way =
+        node_.ways(now).To(cluster::PartitionOfKey(args[index]), now.monotonic_us);
+    return way.is_cut_off || (!waits && (!way.exists || way.lacks_room));
+  });
 }
 
 // A read of a large sorted set may have to wait until this node has built the set's order index, as
@@ -114,29 +129,10 @@ cluster::NodeId Router::CoordinatorOf(const Command& command, Ordering ordering,
 
 // ---- beginning a call
 
-bool Router::BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command,
-                     Args args, const CallOptions& options, cluster::Time now,
-                     const cluster::SeenOfKeys* seen) {
-  return Send(coordinator, origin, command, args, options, now, seen) ==
-         Coordinator::Begun::kUpdatesLater;
-}
-
-Coordinator::Begun Router::BeginKept(const CallPlan& plan, const Origin& client,
-                                     const Command& command, Args args, const CallOptions& options,
-                                     cluster::Time now) {
-  const uint64_t decision = Keep(client, command, args, options, now);
-  if (plan.way == CallWay::kDecision && FollowsInChain(command, options)) {
-    chain_.Extend();
-    attempts_.JoinChain(decision, chain_.first_decision(), now.monotonic_us);
-  }
-  return Attempt(plan, decision, command, args, options, now);
-}
-
-// A chain ends with its first reply, so that it fits into one window of the Forwarder.
-bool Router::MayExtendChain(ReplyPlace place, const CallPlan& plan) const {
-  return plan.way == CallWay::kDecision && plan.node != cluster_.self &&
-         chain_.IsNext(NumbersOf(place, plan)) &&
-         attempts_.Find(chain_.first_decision()) != nullptr && attempts_.are_calm();
+std::optional<Run> Router::Begin(const CallPlan& plan, const Origin& client, const Command& command,
+                                 Args args, const CallOptions& options, cluster::Time now) {
+  if (plan.way == CallWay::kAtNode) return BeginAt(plan.node, client, command, args, options, now);
+  return Attempt(plan, Keep(client, command, args, options, now), command, args, options, now);
 }
 
 void Router::BeginLater(const Origin& client, const Command& command, Args args,
@@ -146,13 +142,14 @@ void Router::BeginLater(const Origin& client, const Command& command, Args args,
 
 void Router::AttemptKept(uint64_t id, cluster::Time now) {
   const DecisionAttempts::Decision& decision = *attempts_.Find(id);
+  if (decision.is_abandoned) return results_.push_back({ForDecision{id}, ErrorReply(kNoDecider)});
   std::vector<std::string_view> args;
   decision.args.List(args);
   const auto stored = stored_.OfKept(*decision.command, args, decision.options.database);
   if (!stored) return results_.push_back({ForDecision{id}, ErrorReply(kKeysPaused)});
   KeyIndexesOf(*decision.command, *stored, key_indexes_);
-  const CallPlan plan = PlanFor(*decision.command, *stored, key_indexes_, decision.options,
-                                {.attempt = CallAttempt::kLater});
+  const CallPlan plan =
+      PlanFor(*decision.command, *stored, key_indexes_, decision.options, {.is_later = true}, now);
   Attempt(plan, id, *decision.command, *stored, decision.options, now);
 }
 
@@ -169,36 +166,34 @@ void Router::Span(uint64_t decision) {
   spanning_.push_back(decision);
 }
 
-Coordinator::Begun Router::Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
+std::optional<Run> Router::Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
                                    Args args, const CallOptions& options, cluster::Time now) {
-  storage::Check(plan.way != CallWay::kByKey, "a call that is kept is not split");
-  if (plan.way != CallWay::kSpanning)
-    return Send(plan.node, ForDecision{decision}, command, args, options, now);
-  Span(decision);
-  return Coordinator::Begun::kUpdatesLater;
+  if (plan.node != cluster::kNoNode)
+    return BeginAt(plan.node, ForDecision{decision}, command, args, options, now);
+  plan.way == CallWay::kSpanning ? Span(decision) : to_split_.push_back(decision);
+  return std::nullopt;
 }
 
-Coordinator::Begun Router::Send(cluster::NodeId coordinator, const Origin& origin,
-                                const Command& command, Args args, const CallOptions& options,
-                                cluster::Time now, const cluster::SeenOfKeys* seen) {
-  using Begun = Coordinator::Begun;
+std::optional<Run> Router::BeginAt(cluster::NodeId coordinator, const Origin& origin,
+                                   const Command& command, Args args, const CallOptions& options,
+                                   cluster::Time now, const cluster::SeenOfKeys* seen) {
   if (const std::string_view error = WhyNotSend(args); !error.empty()) {
     results_.push_back({origin, ErrorReply(error)});
-    return Begun::kOther;
+    return std::nullopt;
   }
   if (options.is_exact && !node_.peers().version().AllSpeak(cluster::kExactProtocol)) {
     CallOptions sloppy = options;
     sloppy.is_exact = false;
     if (options.is_at_gateway && OrderingOf(command, args) != Ordering::kLinearizable)
       coordinator_.CountSloppyInUpgrade();
-    return Send(coordinator, origin, command, args, sloppy, now, seen);
+    return BeginAt(coordinator, origin, command, args, sloppy, now, seen);
   }
   if (options.is_exact && options.is_at_gateway && options.levels.n > 1 &&
       (command.HasFlag(kReadOnly) ? options.levels.r == 1 : command.ordering == Ordering::kMerges))
     coordinator_.CountSloppyByWish();
   if (coordinator != cluster_.self) {
     Forward(coordinator, origin, command, args, options, now, seen);
-    return command.HasFlag(kReadOnly) ? Begun::kOther : Begun::kUpdatesLater;
+    return std::nullopt;
   }
   hops_.coordinated_here += options.is_at_gateway ? 1 : 0;
   return coordinator_.Begin(origin, command, args, options, seen, now);
@@ -216,6 +211,7 @@ std::string_view Router::WhyNotSend(Args args) const {
 void Router::Forget(const cluster::SessionContext& session) {
   attempts_.Forget(session);
   forwarder_.Forget(session);
+  for (Forwarder::Lost& lost : returned_) lost.call.options.Forget(session);
 }
 
 // ---- calls at other nodes
@@ -224,16 +220,6 @@ void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Co
                      Args args, const CallOptions& options, cluster::Time now,
                      const cluster::SeenOfKeys* seen) {
   hops_.passed_on += options.is_at_gateway ? 1 : 0;
-  // The client's later writes may go to another node, so they have to wait for this read. A script
-  // may also read keys that it has not declared.
-  if (options.session != nullptr && command.HasFlag(kReadOnly)) {
-    auto& asking = options.session->asking();
-    if (!asking) asking = cluster::SessionContext::Asking{};
-    if (IsBlock(command)) asking->partitions.set();
-    KeyIndexesOf(command, args, key_indexes_);
-    for (const size_t index : key_indexes_)
-      asking->partitions.set(cluster::PartitionOfKey(args[index]));
-  }
   const bool is_relayed = std::holds_alternative<ForRelay>(origin);
   if (!is_relayed &&
       MayHaveSecondAttempt(command, args, options.database, coordinator, node_, store_)) {
@@ -277,15 +263,15 @@ void Router::Relay(const CoordinatedCall& call, cluster::Time now) {
     const cluster::Levels levels{
         .n = options.levels.n, .r = majority, .w = majority, .pr = majority, .pw = majority};
     const std::array<std::string_view, 2> args = {"exists", call.request.keys[0].key};
-    Send(cluster_.self, origin, *FindCommand(args[0]), args,
-         {.database = options.database, .levels = levels}, now);
+    BeginAt(cluster_.self, origin, *FindCommand(args[0]), args,
+            {.database = options.database, .levels = levels}, now);
     return;
   }
-  options.follows = false;
-  options.is_alone_in_line = true;
+  options.LeaveLine();
+  options.is_relayed = true;
   options.relays += options.is_at_gateway ? 0 : 1;
   hops_.coordinated_here -= options.is_at_gateway ? 1 : 0;
-  Send(call.relay_to, origin, *call.command, call.args, options, now, call.seen.get());
+  BeginAt(call.relay_to, origin, *call.command, call.args, options, now, call.seen.get());
   TakeLost(now);
 }
 
@@ -293,36 +279,47 @@ void Router::TakeLost(cluster::Time now) {
   for (Forwarder::Lost& lost : forwarder_.TakeLost()) TakeBack(lost, now);
 }
 
-// A call that no other node has run begins again here, where it waits for its way. So does a plain
-// SET as its second attempt. Any other write gets its error, and so does a call whose origin tries
-// again.
+// A call goes again if no other node has run it, if it only reads, or as the second attempt of a
+// plain SET. Any other write gets its error, and so does a call whose origin tries again.
 void Router::TakeBack(Forwarder::Lost& lost, cluster::Time now) {
   auto& [call, reply] = lost;
-  if (std::holds_alternative<ForRelay>(call.origin) && (reply || call.options.is_exact))
-    return results_.push_back(
-        {call.origin, reply ? *std::move(reply) : ErrorReply(kCoordinatorLost, Status::kRetry)});
+  const bool reads = call.command->HasFlag(kReadOnly);
+  const auto* const place = std::get_if<ReplyPlace>(&call.origin);
+  const bool has_stamp = call.options.stamp != cluster::Hlc{};
+  const bool may_have_run = reply.summary.status == Status::kUncertain;
+  if (has_stamp && !may_have_run && call.options.is_at_gateway)
+    store_.merger().awaited_versions().Forget(call.ref(), std::exchange(call.options.stamp, {}));
+  const bool is_for_origin =
+      std::holds_alternative<ForRelay>(call.origin)
+          ? !reads || call.options.is_exact
+          : (std::holds_alternative<ForDecision>(call.origin) && !(may_have_run && has_stamp)) ||
+                (place == nullptr && !may_have_run && call.options.place.before != 0);
   std::vector<std::string_view> args;
   call.args.List(args);
-  if (!reply) {
-    // A lost or silent node is not chosen again, so a sloppy read finally runs at this node.
-    const bool is_exact = call.options.is_exact && !call.options.levels.reads_any_owner();
-    const cluster::NodeId next = is_exact ? call.to : node_.routing().NearestOwnerOf(call.ref());
-    Send(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
-         now);
-    return;
-  }
-  const bool has_stamp = call.options.stamp != cluster::Hlc{};
-  const bool may_have_run = reply->summary.status == Status::kUncertain;
-  if (!IsPlainWrite(OrderingOf(*call.command, args)) || (may_have_run && !has_stamp))
-    return results_.push_back({call.origin, *std::move(reply)});
-  if (has_stamp && !may_have_run)
-    store_.merger().awaited_versions().Forget(call.ref(), std::exchange(call.options.stamp, {}));
+  if (is_for_origin || (may_have_run && !has_stamp) ||
+      !(reads || IsPlainWrite(OrderingOf(*call.command, args))))
+    return results_.push_back({call.origin, std::move(reply)});
   call.options.is_second_attempt = may_have_run;
-  // With a `seen` that is not nullptr, the Coordinator treats the write as a forwarded one. It then
-  // joins the line of its key, so that the writes of a pipeline keep their order.
-  const cluster::SeenOfKeys nothing;
-  call.options.follows = true;
-  Send(cluster_.self, call.origin, *call.command, args, call.options, now, &nothing);
+  place != nullptr && place->line != kNoLine ? returned_.push_back(std::move(lost))
+                                             : BeginAgain(call, now);
+}
+
+// The call waits here for its way. A lost or silent node is not chosen again, so a sloppy read
+// finally runs at this node too.
+void Router::BeginAgain(Forwarder::Call& call, cluster::Time now) {
+  const bool may_choose = call.command->HasFlag(kReadOnly) &&
+                          (!call.options.is_exact || call.options.levels.reads_any_owner());
+  const cluster::NodeId next = may_choose ? node_.routing().NearestOwnerOf(call.ref()) : call.to;
+  std::vector<std::string_view> args;
+  call.args.List(args);
+  call.options.LeaveLine();
+  BeginAt(next == call.to ? cluster_.self : next, call.origin, *call.command, args, call.options,
+          now);
+}
+
+void Router::GiveUpSecondAttempt(const KeptCommand& args, const CallOptions& options) {
+  storage::Check(options.is_second_attempt, "only a second attempt awaits a version");
+  store_.merger().awaited_versions().Forget({options.database, args.at(1)}, options.stamp);
 }
 
 void Router::LoseLongReplies(cluster::Time now, cluster::NodeId down) {
@@ -333,9 +330,8 @@ void Router::LoseLongReplies(cluster::Time now, cluster::NodeId down) {
 // ---- links and time
 
 void Router::PeerDown(cluster::NodeId peer, cluster::Time now) {
-  attempts_.Unsettle();
   LoseLongReplies(now, peer);
-  forwarder_.PeerDown(peer, now.monotonic_us);
+  forwarder_.PeerDown(peer);
   TakeLost(now);
 }
 
@@ -353,13 +349,13 @@ void Router::OnTime(cluster::Time now) {
 }
 
 int64_t Router::NextDeadline() const {
-  if (!spanning_.empty()) return 0;
+  if (!spanning_.empty() || has_calls_to_take()) return 0;
   return std::min(
       {forwarder_.NextDeadline(), attempts_.NextDeadline(), long_receiver_.NextDeadline()});
 }
 
 void Router::Committed(cluster::Time now) {
-  forwarder_.Committed(now.monotonic_us);
+  forwarder_.Committed();
   TakeLost(now);
 }
 

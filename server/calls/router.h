@@ -18,7 +18,6 @@
 #include "server/calls/decision_attempts.h"
 #include "server/calls/forwarder.h"
 #include "server/calls/long_replies.h"
-#include "server/calls/script_chain.h"
 #include "server/execute/stored_args.h"
 #include "server/peers/node_driver.h"
 
@@ -35,31 +34,34 @@ class Router {
   };
 
   // All references must outlive this object.
-  Router(NodeDriver& driver, cluster::Replica& store, Coordinator& coordinator,
-         CallResults& results);
+  Router(const Config& config, NodeDriver& driver, cluster::Replica& store,
+         Coordinator& coordinator, CallResults& results);
 
   // `keys` holds the indexes of the command's keys in `args`.
   CallPlan PlanFor(const Command& command, Args args, std::span<const size_t> keys,
-                   const CallOptions& options, CallHistory history = {});
+                   const CallOptions& options, CallHistory history, cluster::Time now);
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
                                 const cluster::KeyRef& ref, const cluster::Levels& levels);
 
-  // BeginAt and BeginKept begin a call. BeginAt returns whether the client's later commands on the
-  // same keys have to wait for its reply. `seen` is what a client of another node has seen of the
-  // keys.
-  bool BeginAt(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
-               const CallOptions& options, cluster::Time now,
-               const cluster::SeenOfKeys* seen = nullptr);
-  // Begins a decision, a spanning block or another call that is kept among the attempts().
-  Coordinator::Begun BeginKept(const CallPlan& plan, const Origin& client, const Command& command,
-                               Args args, const CallOptions& options, cluster::Time now);
-  // Call before the BeginKept of a script whose client has no other call under way. While
-  // MayExtendChain, that client's next scripts may then begin with `follows` (script_chain.h).
-  void BeginChain(ReplyPlace place, const CallPlan& plan) { chain_.Begin(NumbersOf(place, plan)); }
-  bool MayExtendChain(ReplyPlace place, const CallPlan& plan) const;
-  // As BeginKept, for a command whose keys may have other stored names by now.
+  // Begin and BeginAt begin a call, and return what Coordinator::Begin does if it is at this node.
+  // Unless its way is kAtNode, it is kept among the attempts(). `seen` is what a client of another
+  // node has seen of the keys.
+  std::optional<Run> Begin(const CallPlan& plan, const Origin& client, const Command& command,
+                           Args args, const CallOptions& options, cluster::Time now);
+  std::optional<Run> BeginAt(cluster::NodeId coordinator, const Origin& origin,
+                             const Command& command, Args args, const CallOptions& options,
+                             cluster::Time now, const cluster::SeenOfKeys* seen = nullptr);
+  // Keeps and begins a command whose keys may have other stored names by now.
   void BeginLater(const Origin& client, const Command& command, Args args,
                   const CallOptions& options, cluster::Time now);
+  // Returns the calls in a client's line that may go again. The caller sees to their order, and
+  // calls BeginAgain or begins them anew. If a second attempt does neither, it gives that up.
+  std::vector<Forwarder::Lost> TakeReturned() { return std::exchange(returned_, {}); }
+  void BeginAgain(Forwarder::Call& call, cluster::Time now);
+  void GiveUpSecondAttempt(const KeptCommand& args, const CallOptions& options);
+  // Returns the attempts() that have to be split: reads to be validated, and sloppy writes.
+  std::vector<uint64_t> TakeToSplit() { return std::exchange(to_split_, {}); }
+  bool has_calls_to_take() const { return !returned_.empty() || !to_split_.empty(); }
   // Sends what Coordinator::NextRelay has returned, unless it has to be split.
   void Relay(const CoordinatedCall& call, cluster::Time now);
   // Span hands one of the attempts() over to the caller of TakeSpanning, which runs it as a
@@ -94,19 +96,15 @@ class Router {
  private:
   CallShape ShapeOf(const Command& command, Args args, size_t keys, CallHistory history) const;
   KeyPlaces PlacesOf(const CallShape& shape, const Command& command, Args args,
-                     std::span<const size_t> keys, const CallOptions& options);
+                     std::span<const size_t> keys, const CallOptions& options, cluster::Time now);
   cluster::NodeId OwnerWithIndex(const Command& command, const cluster::KeyRef& ref);
-  Coordinator::Begun Send(cluster::NodeId coordinator, const Origin& origin, const Command& command,
-                          Args args, const CallOptions& options, cluster::Time now,
-                          const cluster::SeenOfKeys* seen = nullptr);
-  Coordinator::Begun Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
+  bool IsCutOff(Args args, std::span<const size_t> keys, const cluster::Levels& levels,
+                cluster::Time now) const;
+  std::optional<Run> Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
                              Args args, const CallOptions& options, cluster::Time now);
   void AttemptKept(uint64_t id, cluster::Time now);
   uint64_t Keep(const Origin& client, const Command& command, Args args, const CallOptions& options,
                 cluster::Time now);
-  ScriptChain::Numbers NumbersOf(ReplyPlace place, const CallPlan& plan) const {
-    return {place, plan.node, attempts_.next_id(), forwarder_.next_sequence()};
-  }
   std::string_view WhyNotSend(Args args) const;
   void Forward(cluster::NodeId coordinator, const Origin& origin, const Command& command, Args args,
                const CallOptions& options, cluster::Time now, const cluster::SeenOfKeys* seen);
@@ -114,6 +112,7 @@ class Router {
   void TakeLost(cluster::Time now);
   void LoseLongReplies(cluster::Time now, cluster::NodeId down);
 
+  const Config& config_;
   const ClusterOptions& cluster_;
   cluster::Node& node_;
   cluster::Replica& store_;
@@ -122,7 +121,8 @@ class Router {
   Forwarder forwarder_;
   LongReplyReceiver long_receiver_;
   DecisionAttempts attempts_;
-  ScriptChain chain_;
+  std::vector<Forwarder::Lost> returned_;
+  std::vector<uint64_t> to_split_;
   std::vector<uint64_t> spanning_;
   Hops hops_;
   StoredArgs stored_{cluster_.tagging};

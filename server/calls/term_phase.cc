@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "server/calls/script_chain.h"
 #include "server/execute/block.h"
 #include "storage/mutation.h"
 
@@ -17,11 +16,10 @@ namespace {
 // failed.
 constexpr int64_t kAskAgainAfterUs = 2'000;
 
-// Whether the node that has forwarded the call finds it another way after a refusal. A plain write
-// of a pipeline must wait here instead, or a later write of its key might overtake it.
+// Whether the node that has forwarded the call finds it another way at once. A plain write that
+// comes straight from its gateway waits here instead, with the calls of its line behind it.
 bool MayBeRefused(const CoordinatedCall& call) {
-  return !call.options.is_at_gateway &&
-         (call.options.is_alone_in_line || !IsPlainWrite(call.ordering));
+  return !call.options.is_at_gateway && (call.options.is_relayed || !IsPlainWrite(call.ordering));
 }
 
 }  // namespace
@@ -89,10 +87,13 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
       wait.term == cluster::kNoTerm ? first : WithoutTerm(call).value_or(first);
   LeaveTerm(call);
   call.reads.failure.reset();
+  const cluster::Term follows_in = call.options.follows_in;
+  if (follows_in != cluster::kNoTerm && !node_.teams().Holds(first, follows_in))
+    return call.Fail(ErrorReply(kOvertakes));
   const bool is_decision = call.ordering == Ordering::kLinearizable;
   if (call.ordering >= Ordering::kInHome && !MayDecideHere(call)) return OutsideHome(call, now);
-  // The keys are of several teams if the gateway's view of the owners differs from this node's.
-  if (is_decision && !IsOfOneTeam(call)) return call.Fail(ErrorReply(kNoDecider));
+  if ((is_decision || call.options.is_exact) && !IsOfOneTeam(call))
+    return call.Fail(ErrorReply(kNoDecider));
   if (!node_.in_cluster()) return call.Fail(kTakenOut);
   const bool pauses = call.refused_us != 0 && now.monotonic_us < call.refused_us + kAskAgainAfterUs;
   if (pauses || (!waiting_.empty() && !asks_again_)) return Wait(call, now);
@@ -111,7 +112,7 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   // that hears both candidates has chosen this one.
   const bool takes_over = !node_.peers().version().AllSpeak(cluster::kExactProtocol) ||
                           next == node_.self() ||
-                          (coordinator == node_.self() && call.options.is_alone_in_line &&
+                          (coordinator == node_.self() && call.options.is_relayed &&
                            ways.IsDirectAt(node_.self(), first));
   if (!takes_over) return TowardsHolder(call, next, now);
   if (!store_.Owns(first) && !IsPlainWrite(call.ordering)) return call.Fail(ErrorReply(kNoDecider));
@@ -126,8 +127,8 @@ CallStage TermPhase::TowardsHolder(CoordinatedCall& call, cluster::NodeId next, 
     return CallStage::kStart;
   }
   if (call.copy != nullptr) return call.Fail(kCopyFailed);
-  if (call.options.relays == cluster::Forward::kMostRelays ||
-      FollowsInChain(*call.command, call.options))
+  if (call.options.follows_in != cluster::kNoTerm) return call.Fail(ErrorReply(kOvertakes));
+  if (call.options.relays == cluster::Forward::kMostRelays)
     return call.Fail(ErrorReply(kNoDecider));
   if (node_.peers().health().IsDoubted(next) || now.monotonic_us >= call.options.until_us)
     return Wait(call, now);
@@ -329,7 +330,7 @@ cluster::Decision TermPhase::DrawDecision(const CoordinatedCall& call, size_t ke
   if (call.ordering < Ordering::kLikeKey || !IsLogged(call, key) || !node_.ring().is_home())
     return {};
   const cluster::Partition partition = call.PartitionOf(key);
-  if (call.ordering != Ordering::kLinearizable &&
+  if (call.ordering_of_client() != Ordering::kLinearizable &&
       !store_.IsDecided(call.request.keys[key], partition))
     return {};
   return {partition, store_.promises().Draw(partition, call.under_term->term)};

@@ -1,9 +1,6 @@
 // Brings an exact call to the term of its team, and checks that the term still holds when the call
 // runs. If another node holds the term, the call is relayed. Without a way to a majority it waits,
 // and then becomes sloppy at its gateway, or is refused.
-//
-// A call's team is the team of its first key. The call reads and writes keys of other teams without
-// a term.
 #pragma once
 
 #include <functional>
@@ -41,6 +38,11 @@ class TermPhase {
   bool BeginWait(CoordinatedCall& call, cluster::Time now);
   // Whether the call is an exact read of several teams that can be split into one for each.
   bool IsSplitByTeam(const CoordinatedCall& call) const;
+  // Whether the call is exact, has keys of several teams, and is no part of a validated read.
+  bool HasKeysOfOtherTeams(const CoordinatedCall& call) const {
+    return call.request.keys.size() > 1 && call.options.is_exact && !call.options.wants_version &&
+           !(call.only_reads() && call.options.levels.reads_any_owner()) && !IsOfOneTeam(call);
+  }
   Lane LaneOf(const CoordinatedCall& call) const;
   // Returns the time at which a call that begins to wait for a term now has to stop waiting.
   int64_t EndOfWait(const CoordinatedCall& call, cluster::Time now) const;

@@ -82,8 +82,9 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
 bool WritePhase::IsLikeLocalRead(CoordinatedCall& call, const Outcome& outcome, cluster::Time now) {
   const cluster::Partition partition = call.PartitionOf(0);
   if (!call.under_term || !IsPlainWrite(call.ordering) || !call.has_one_key() ||
-      outcome.last_read == nullptr || node_.teams().UnreleasedIn(partition) ||
-      !node_.teams().are_leases_enabled() || !node_.teams().MayRead(partition, now.monotonic_us))
+      call.options.needs_entry || outcome.last_read == nullptr ||
+      node_.teams().UnreleasedIn(partition) || !node_.teams().are_leases_enabled() ||
+      !node_.teams().MayRead(partition, now.monotonic_us))
     return false;
   parts_.counts.updates_without_read += call.under_term->has_read ? 0 : 1;
   parts_.freshness.NoteLocalRead(call, call.request.keys[0], *outcome.last_read, now);
@@ -120,7 +121,9 @@ void WritePhase::AddExpiries(const CoordinatedCall& call, Plan& plan, cluster::T
 
 CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView::Changed> changes,
                                  Notices notices, cluster::Time now) {
-  const cluster::Decision decision = parts_.terms.DrawDecision(call, 0);
+  const cluster::Decision decision = call.ordering_of_client() == Ordering::kLinearizable
+                                         ? parts_.terms.DrawDecision(call, 0)
+                                         : cluster::Decision();
   Plan plan;
   if (!changes.empty()) {
     boost::unordered_flat_map<cluster::KeyRef, size_t, KeyHash> keys(call.request.keys.size());
@@ -277,6 +280,8 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
                call.result);
     PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], partition, effect_);
   }
+  if (call.options.wants_version && call.under_term)
+    call.result.reply.summary.version = VersionOf(call.request.keys, store_);
   if (pending != nullptr) return AwaitWrites(call, *pending);
   return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
 }
@@ -285,7 +290,8 @@ CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pe
   pending.has_one_key = call.has_one_key();
   pending.is_block = IsBlock(*call.command);
   pending.changes = call.has_changed_keys;
-  pending.result = std::move(call.result);
+  call.reply_bytes = call.result.reply.bytes.size();
+  pending.result = std::move(call.result);  // the call keeps its origin
   if (call.copy != nullptr) {
     pending.goes_on = call.id;
     return CallStage::kAwaitsSlice;

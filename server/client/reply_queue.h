@@ -9,7 +9,6 @@
 #pragma once
 
 #include <boost/container/deque.hpp>
-#include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -41,8 +40,7 @@ struct Position {
 struct PendingCall {
   const Command* command = nullptr;  // nullptr if the reply is not to be counted in the statistics
   KeptArgs args{};
-  int64_t began_us = 0;                                   // by Telemetry's stopwatch
-  boost::container::small_vector<uint64_t, 2> updates{};  // its entries in Session::updating
+  int64_t began_us = 0;  // by Telemetry's stopwatch
   // For an MGET that repeats keys: which fetched value each argument gets (calls/repeated_keys.h).
   std::vector<size_t> places{};
   // For an EXEC with SELECT: the client's database afterwards, if the transaction has run.

@@ -18,10 +18,10 @@
 #include "resp/request_parser.h"
 #include "server/acl/user.h"
 #include "server/client/pending_input.h"
+#include "server/client/pipeline_order.h"
 #include "server/client/reply_queue.h"
 #include "server/client/survey.h"
 #include "server/client/transaction.h"
-#include "server/client/updating_keys.h"
 #include "server/client/wait.h"
 #include "server/config/config.h"
 #include "server/table/command.h"
@@ -40,6 +40,7 @@ inline constexpr std::string_view kScriptAddress = "lua";
 struct ReplyPlace {
   SessionId session = 0;
   ReplyId reply = kNoReply;
+  LineIndex line = kNoLine;  // if the reply is that of a call which `order` counts
 };
 
 // The two ends of a client's connection.
@@ -173,7 +174,7 @@ class Session {
 
   // In a cluster.
   cluster::SessionContext seen;  // the versions that the client has seen of its recent keys
-  UpdatingKeys updating;
+  PipelineOrder order;
   Survey survey = Survey::kBegins;
   SentAway sent_away;
 

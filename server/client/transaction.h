@@ -78,34 +78,20 @@ class ExecReplySize {
   size_t bytes_ = 0;
 };
 
-// An EXEC in a cluster that waits for other nodes before it begins its reply.
-struct PendingExec {
-  enum class Stage : uint8_t {
-    kAsOneBlock,  // the watched keys and the commands `in_block` were sent as one atomic block
-    kUnchecked,   // it cannot run as one block, and the watched keys are not yet checked
-    kChecking,    // the watched keys are being checked; then the commands run one by one
-  };
-  Stage stage = Stage::kUnchecked;
-  ReplyId first_reply = kNoReply;  // the first of the replies that this EXEC waits for
-  std::vector<QueuedCommand> queue;
-  std::vector<WatchedKey> watched;
-  std::vector<size_t> in_block{};  // indexes into `queue`
-  std::string refusal{};           // if the check of the watched keys failed: the reply for EXEC
-};
-
 struct RunningExec {
   bool is_running = false;  // a queued command is running now, and must not block
   ExecReplySize reply_size;
 
-  // In a cluster EXEC may have to wait between two commands.
+  // In a cluster the commands about the node run after those of the block, and may have to wait.
   std::vector<QueuedCommand> queue;
   size_t begun = 0;                       // of these commands
+  ReplyId block = kNoReply;               // the block that they wait for
+  std::vector<size_t> in_block;           // its commands, as indexes into `queue`
   bool is_silent = false;                 // CLIENT REPLY OFF or SKIP was in force when EXEC began
   std::optional<cluster::Levels> levels;  // EXEC's own quorums, the default for its commands
-  std::unique_ptr<PendingExec> pending;
 
-  bool has_rest() const { return begun < queue.size(); }
-  bool is_unfinished() const { return has_rest() || pending != nullptr; }
+  bool is_unfinished() const { return begun < queue.size(); }
+  bool has_rest() const { return is_unfinished() && block == kNoReply; }  // and its reply has begun
 };
 
 }  // namespace cartwheel::server

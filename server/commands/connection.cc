@@ -154,6 +154,7 @@ void Reset(CommandContext& context, Clients& clients, const Member& member, Acce
   session.protocol = resp::Protocol::kResp2;
   session.database = 0;
   session.levels = member.default_levels();
+  session.order.is_by_key = false;
   access.LogOut(session);
   session.settings.no_touch = false;
   session.settings.reads_anywhere = false;

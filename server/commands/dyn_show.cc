@@ -95,8 +95,8 @@ void ReplyOwnerIds(CommandContext& context, const Member& member, const cluster:
 }
 
 void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t owners,
-                 bool has_regions) {
-  reply.Map(has_regions ? 10 : 7);
+                 bool has_regions, bool orders_by_key) {
+  reply.Map((has_regions ? 10 : 7) + (orders_by_key ? 1 : 0));
   AddInteger(reply, "n", levels.n);
   AddInteger(reply, "r", levels.r);
   AddInteger(reply, "w", levels.w);
@@ -104,6 +104,7 @@ void ReplyLevels(resp::ReplyWriter& reply, const cluster::Levels& levels, size_t
   AddInteger(reply, "pw", levels.pw);
   AddInteger(reply, "dw", levels.dw);
   AddText(reply, "in_force", InForce(levels.Over(owners)));
+  if (orders_by_key) AddText(reply, "order", "key");
   if (!has_regions) return;
   AddInteger(reply, "regions", levels.regions);
   AddText(reply, "decide", levels.decides_locally ? "local" : "home");
@@ -197,8 +198,11 @@ void DynQuorum(CommandContext& context, const Member& member) {
   if (!request->reset && !request->given) {
     const size_t owners = !member.has_peers() ? 1 : member.node().ring().copies();
     return ReplyLevels(context.reply, session.levels, owners,
-                       member.has_peers() && member.node().ring().has_regions());
+                       member.has_peers() && member.node().ring().has_regions(),
+                       session.order.is_by_key);
   }
+  session.order.is_by_key =
+      request->orders_by_key.value_or(session.order.is_by_key && !request->reset);
   session.levels = request->reset ? member.default_levels() : request->levels;
   if (request->reset || request->says_where_to_decide)
     session.has_chosen_where_to_decide = !request->reset;

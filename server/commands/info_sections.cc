@@ -387,6 +387,8 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("one_coordinator", node.routing().IsOneTeam() ? 1 : 0);
   text.Add("decisions", counts.decisions);
   text.Add("spanning_blocks", calls.hops().spanning);
+  text.Add("pipeline_batches", calls.batches());
+  text.Add("failed_validations", calls.failed_validations());
   text.Add("held_keys", calls.coordinator().holds().size());
   text.Add("block_records", calls.coordinator().holds().records());
   text.Add("relayed_commands", counts.relayed);

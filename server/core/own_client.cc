@@ -16,6 +16,7 @@ OwnClient::OwnClient(Server& server, const std::string& name, Now now)
   session_.user = &user_;
   session_.authenticated = session_.is_own = true;
   session_.is_stranger = false;
+  session_.order.is_by_key = true;
   session_.settings.name = name;
 }
 

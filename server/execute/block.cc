@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "cluster/base/byte_fields.h"
-#include "cluster/base/slot.h"
 #include "server/execute/block_step.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -14,7 +13,7 @@ const Command* FindForwarded(Args args) {
   if (args.empty()) return nullptr;
   const Command* command = nullptr;
   for (const Command* const internal :
-       {&kTransactionBlock, &kSwapBlock, &kLastIds, &kRunStep, &kOtherStep}) {
+       {&kTransactionBlock, &kSwapBlock, &kLastIds, &kVersions, &kRunStep, &kOtherStep}) {
     if (args[0] == internal->name) command = internal;
   }
   if (command == nullptr) command = FindByArgs(args);
@@ -31,11 +30,14 @@ std::string EncodeTransaction(const ForwardedTransaction& transaction) {
   for (const auto& [ref, state] : transaction.watched) {
     writer.U8(ref.database).Bytes(ref.key).Bytes(state);
   }
-  for (const auto& command : transaction.commands) {
-    writer.Varint(command.size());
-    for (const std::string_view arg : command) writer.Bytes(arg);
-  }
+  for (const Args command : transaction.commands) AppendToTransaction(command, program);
   return program;
+}
+
+void AppendToTransaction(Args command, std::string& program) {
+  cluster::ByteWriter writer(program);
+  writer.Varint(command.size());
+  for (const std::string_view arg : command) writer.Bytes(arg);
 }
 
 std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) {
@@ -58,11 +60,6 @@ std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) 
   }
   if (!reader.ok()) return std::nullopt;
   return transaction;
-}
-
-bool AreOfOneSlot(Args keys) {
-  return std::ranges::all_of(
-      keys, [&](std::string_view key) { return cluster::SlotOf(key) == cluster::SlotOf(keys[0]); });
 }
 
 std::expected<BlockArgs, std::string> ParseBlockArgs(const Command& command, Args args) {

@@ -29,6 +29,39 @@ inline constexpr Command kTransactionBlock = {.name = "exec",
                                               .group = "transactions",
                                               .summary = "A transaction that is passed on."};
 
+// The same for a transaction with FLUSHDB or FLUSHALL, which is always a spanning block.
+inline constexpr Command kFlushingBlock = [] {
+  Command command = kTransactionBlock;
+  command.traits |= kCarriesFlush;
+  return command;
+}();
+
+// The last argument of kBatch is the WordOf the greatest Ordering of its commands.
+inline std::string_view WordOf(Ordering ordering) {
+  return std::string_view("012345").substr(static_cast<size_t>(ordering), 1);
+}
+inline Ordering OrderingOfBatch(Args args) {
+  return static_cast<Ordering>(args.back()[0] - '0');
+}
+// The internal command that carries a batch (calls/batch.h). It declares no keys.
+inline constexpr Command kBatch = {.name = "batch",
+                                   .arity = 4,
+                                   .keys = {.flags = kKeyRw, .count_at = 2},
+                                   .traits = kCarriesTransaction | kCarriesBatch,
+                                   .ordering_of = OrderingOfBatch,
+                                   .group = "transactions",
+                                   .summary = "Calls of a pipeline that run together."};
+
+// The internal command that confirms a validated read. Only the version in its summary matters.
+inline constexpr Command kVersions = {.name = "versions",
+                                      .arity = -2,
+                                      .flags = kReadOnly,
+                                      .keys = {1, -1, 1, kKeyRo},
+                                      .parse = ParseExists,
+                                      .gather = Gather::kSum,
+                                      .group = "generic",
+                                      .summary = "Finds the versions of keys."};
+
 // The internal command that carries SWAPDB to the node that coordinates all keys. It has no
 // program, one key that only leads there, and the numbers of the databases.
 inline constexpr Command kSwapBlock = {.name = "swapblock",
@@ -49,8 +82,8 @@ inline constexpr Command kLastIds = {.name = "lastids",
                                      .group = "stream",
                                      .summary = "Returns the last ids of streams."};
 
-// A transaction or plain write on more keys of several slots is not atomic. As one block it would
-// need a request for each key at once, and could leave none for other clients (Node::Options).
+// A spanning block may use so many keys of one team. It needs a request for each at once, and with
+// more it could leave none for other clients (Node::Options).
 inline constexpr size_t kMostKeysOfBlock = 16'384;
 
 // Whether the command runs as an atomic block.
@@ -70,10 +103,10 @@ struct ForwardedTransaction {
   std::vector<std::vector<std::string_view>> commands;
 };
 std::string EncodeTransaction(const ForwardedTransaction& transaction);
+void AppendToTransaction(Args command, std::string& program);
 // Returns nullopt if `program` is no encoded transaction. The result has views into `program`.
 std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program);
 
-bool AreOfOneSlot(Args keys);
 // Whether the command makes names of keys from a pattern, as SORT does. These keys can be on any
 // node of a cluster, so a block cannot read them there.
 inline bool ReadsByPattern(const Command& command, Args args) {

@@ -10,6 +10,8 @@ void HeadFields(auto& io, auto& head) {
   io.U64(head.branch.block).Varint(head.branch.number);
   io.Varint(head.age.unix_us).U64(head.age.tie_break).Varint(head.scope);
   io.ListOf(head.databases, [&](auto& database) { io.DatabaseNumber(database); });
+  if (io.Continues(head.ordering != Ordering::kLinearizable))
+    io.U8(head.ordering).Bits(head.is_batch).Require(head.ordering < Ordering::kLinearizable);
 }
 
 }  // namespace

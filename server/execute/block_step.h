@@ -67,6 +67,10 @@ struct StepHead {
   BlockAge age{};
   cluster::BlockScope scope = cluster::kHomeScope;
   std::vector<cluster::Database> databases{};  // one for each key
+  // The greatest of the block's commands, if these are all plain. Both are told only when all
+  // members speak kExactProtocol.
+  Ordering ordering = Ordering::kLinearizable;
+  bool is_batch = false;
 
   bool takes_holds() const { return kind <= StepKind::kRun; }
   // Whether the step only carries out what has been decided before.

@@ -462,7 +462,8 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .container = container,
               .pages = pages,
               .identities = &identities_,
-              .estimates = &estimates_},
+              .estimates = &estimates_,
+              .are_members_exact = replica_.are_members_exact()},
       out);
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)

@@ -50,10 +50,12 @@ std::optional<std::string> StateOfKey(cluster::Replica& store, const cluster::Ke
   cluster::Loaded loaded;
   const auto container = store.LoadContainer(ref, loaded);
   if (!container) return std::nullopt;
-  if (!cluster::ShowsPages(**container, now_ms)) return cluster::StateOf(**container, now_ms);
+  if (!cluster::ShowsPages(**container, now_ms))
+    return cluster::StateOf(**container, now_ms, store.are_members_exact());
   if (!store.page_work().Finish(*store.LargeOf(loaded), cluster::Needs::kDigest))
     return std::nullopt;
-  return cluster::StateOf(**container, now_ms, store.LargeOf(loaded)->digest);
+  return cluster::StateOf(**container, now_ms, store.are_members_exact(),
+                          store.LargeOf(loaded)->digest);
 }
 
 }  // namespace cartwheel::server

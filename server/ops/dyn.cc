@@ -222,8 +222,8 @@ void Apply(const DynGetOp& op, const OpInput& in, OpOutput& out) {
 }
 
 void Apply(const DynVersionOp&, const OpInput& in, OpOutput& out) {
-  out.reply.Bulk(
-      cluster::StateOf(*in.container, in.now_ms, in.pages == nullptr ? 0 : in.pages->digest));
+  out.reply.Bulk(cluster::StateOf(*in.container, in.now_ms, in.are_members_exact,
+                                  in.pages == nullptr ? 0 : in.pages->digest));
 }
 
 void Apply(const DynSetOp& op, const OpInput& in, OpOutput& out) {

@@ -68,6 +68,7 @@ struct OpInput {
   const InPages* pages = nullptr;  // if it is a root that shows them
   const cluster::Identities* identities = nullptr;
   EstimateCache* estimates = nullptr;  // optional: it saves work, and changes no reply
+  bool are_members_exact = true;       // see Replica
 };
 
 struct OpOutput {

@@ -81,6 +81,9 @@ inline constexpr std::string_view kNotForwardable =
 inline constexpr std::string_view kInDoubt =
     "NOREPLICAS a block on this key and on keys of other nodes cannot end, since too few of their "
     "owners can be reached; nothing was done";
+// The gateway sends the command again after this error, when the earlier ones have ended.
+inline constexpr Failure kOvertakes = {
+    "TRYAGAIN the command before this one has not run; nothing was done", Status::kRetry};
 // The gateway begins the block anew after this error.
 inline constexpr Failure kHoldsLost = {
     "TRYAGAIN other commands have taken the keys of this one again and again; nothing was done",

@@ -212,16 +212,21 @@ cluster::Roster::Report MembershipDriver::ReportOf(Now now) {
   }
   report.bytes = bytes_;
   // Writes wait for the end of a hand-over, so another voter has to propose that.
-  if (now.monotonic_us < stage_not_before_us_ && report.trouble.empty() &&
-      membership_.agreed().has_record() &&
+  if (stage_pause_us_ != 0 && report.trouble.empty() && membership_.agreed().has_record() &&
       cluster::IsHandingOver(membership_.agreed().known().topology))
     report.trouble = "it cannot store anything";
   return report;
 }
 
 bool MembershipDriver::Committed(bool committed, Now now) {
-  constexpr int64_t kStageAgainUs = 1'000'000;
-  if (!committed && has_staged_) stage_not_before_us_ = now.monotonic_us + kStageAgainUs;
+  // The first commit on a full disk fails as a whole, and the next one may use the reserve.
+  constexpr int64_t kFirstPauseUs = 20'000;
+  constexpr int64_t kLongestPauseUs = 1'000'000;
+  if (has_staged_) {
+    stage_pause_us_ =
+        committed ? 0 : std::clamp(8 * stage_pause_us_, kFirstPauseUs, kLongestPauseUs);
+    stage_not_before_us_ = now.monotonic_us + stage_pause_us_;
+  }
   if (const uint64_t changes = node_.node().peers().health().changes();
       std::exchange(peer_changes_, changes) != changes)
     TellWhoIsSilent();

@@ -91,6 +91,7 @@ class MembershipDriver {
   bool held_back_ = false;   // what has changed is not in the turn's batch
   bool has_staged_ = false;  // it is in that batch
   bool was_full_ = false;
+  int64_t stage_pause_us_ = 0;  // 0 unless the last commit with the membership has failed
   int64_t stage_not_before_us_ = 0;
   uint64_t peer_changes_ = 0;                // PeerHealth::changes() at the last commit
   std::vector<cluster::Partition> arrived_;  // as the last commit left it

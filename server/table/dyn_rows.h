@@ -289,15 +289,16 @@ inline constexpr Command kDynRows[] = {
      .is_secret = IsSecretOfQuorum,
      .group = "dynamo",
      .complexity = "O(1), or the command's",
-     .syntax =
-         "[RESET | R replicas] [W replicas] [PR owners] [PW owners] [DW replicas] "
-         "[REGIONS regions] [DECIDE HOME | LOCAL] [WRITE HOME | LOCAL] [command [argument ...]]",
+     .syntax = "[RESET | R replicas] [W replicas] [PR owners] [PW owners] [DW replicas] "
+               "[REGIONS regions] [DECIDE HOME | LOCAL] [WRITE HOME | LOCAL] [ORDER CONNECTION | "
+               "KEY] [command [argument ...]]",
      .summary = "Sets how many replicas requests wait for, shows it, or runs one command with it.",
      .note = "With a command: for that one alone. Without: for the connection, until RESET. Alone: "
              "shows the levels. DW waits for disks, whatever appendfsync says. A node by itself is "
              "every key's only owner, so nothing else waits. REGIONS waits for other regions. "
              "DECIDE says in which region locks, pops and scripts are decided, and WRITE HOME "
-             "sends all writes to the home."},
+             "sends all writes to the home. With ORDER KEY a pipeline keeps only the order of "
+             "commands on the same key, which is faster on more than three nodes."},
     {.name = "dyn.set",
      .arity = -3,
      .flags = kWrite | kDenyOom,

@@ -41,6 +41,14 @@ std::expected<QuorumRequest, std::string> ParseQuorumRequest(Args args,
   }
   size_t at = 1;
   for (; at < args.size(); at += 2) {
+    if (EqualsIgnoreCase(args[at], "order")) {
+      const std::string_view what = at + 1 < args.size() ? args[at + 1] : "";
+      if (!EqualsIgnoreCase(what, "key") && !EqualsIgnoreCase(what, "connection"))
+        return std::unexpected("ERR ORDER takes CONNECTION or KEY");
+      request.orders_by_key = EqualsIgnoreCase(what, "key");
+      request.given = true;
+      continue;
+    }
     const LevelWord* word = FindLevel(args[at]);
     const bool is_write = EqualsIgnoreCase(args[at], "write");
     if (word == nullptr && !is_write && !EqualsIgnoreCase(args[at], "decide")) break;
@@ -66,6 +74,8 @@ std::expected<QuorumRequest, std::string> ParseQuorumRequest(Args args,
     return std::unexpected("ERR " + valid.error());
   }
   request.command = args.subspan(at);
+  if (request.orders_by_key && !request.command.empty())
+    return std::unexpected("ERR ORDER holds for a connection, and not for one command");
   return request;
 }
 

@@ -1,9 +1,10 @@
 // DYN.QUORUM [R n] [W n] [PR n] [PW n] [DW n] [REGIONS n] [DECIDE HOME|LOCAL]
-// [WRITE HOME|LOCAL] [command ...]: how many replicas and regions requests wait for, and in which
-// region decisions and writes run.
+// [WRITE HOME|LOCAL] [ORDER CONNECTION|KEY] [command ...]: how many replicas and regions requests
+// wait for, in which region decisions and writes run, and which commands keep their order.
 #pragma once
 
 #include <expected>
+#include <optional>
 #include <string>
 
 #include "cluster/base/levels.h"
@@ -17,6 +18,7 @@ struct QuorumRequest {
   bool given = false;  // a level was given
   bool says_where_to_decide = false;
   bool says_where_to_write = false;
+  std::optional<bool> orders_by_key{};
   Args command = {};  // the one that runs with them, its name first; empty: none
 };
 

@@ -73,6 +73,9 @@ enum Trait : uint32_t {
   kCarriesStep = 1U << 26,  // of a spanning block (execute/block_step.h)
   // It uses no key, but can change what later commands of its transaction do or answer.
   kAffectsLater = 1U << 27,
+  // Two kinds of kCarriesTransaction, which only their gateway runs.
+  kCarriesFlush = 1U << 28,
+  kCarriesBatch = 1U << 29,
 };
 
 }  // namespace cartwheel::server

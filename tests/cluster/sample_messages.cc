@@ -251,7 +251,9 @@ std::vector<Message> SampleMessages() {
                .without_vote = {0, 1023}},
       Standing{.sequence = 1, .is_exact = true, .without_way = {7, 8}, .lost_for_us = 250'000},
       RollCall{{NodeId{2}, NodeId{5}}},
-      Forward{.arguments = {"incr", "k"}, .is_exact = true, .is_alone_in_line = true, .relays = 2},
+      Forward{.arguments = {"incr", "k"}, .is_exact = true, .is_relayed = true, .relays = 2},
+      Forward{.arguments = {"incr", "k"}, .is_exact = true, .place = {3, 8, 7}},
+      ForwardReply{.reply = ":1\r\n", .summary = {.version = 99}},
       TellHorizons{{{3, {SomeReceived(), {}}}, {1023, {SomeReceived(), SomeReceived()}}}},
       Forward{
           .sequence = 3, .arguments = {"set", "k", "v"}, .follows = true, .stamp = Hlc::At(1000)},

@@ -16,6 +16,7 @@
 //   simulate --tags ...              the same while tag rules change
 //   simulate --absence ...           owners that stay away, and are given up (absence_world.h)
 //   simulate --exact ...             plain reads and writes, exact or counted (exact_world.h)
+//   simulate --pipelines ...         pipelines and blocks over teams (pipeline_world.h)
 //   simulate --upgrade ...           the first world or --order, beside the previous protocol
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
@@ -47,6 +48,7 @@
 #include "tests/sim/move_world.h"
 #include "tests/sim/order_world.h"
 #include "tests/sim/page_world.h"
+#include "tests/sim/pipeline_world.h"
 #include "tests/sim/region_world.h"
 #include "tests/sim/world.h"
 
@@ -158,11 +160,13 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
                                                     {"--steps", &plan.world.operations},
                                                     {"--jobs", &plan.jobs}};
   const std::map<std::string, decltype(plan.run)> worlds = {
-      {"--small-moves", RunMoveWorld},  {"--birth", RunBirthWorld}, {"--items", RunItemWorld},
-      {"--pages", RunPageWorld},        {"--locks", RunLockWorld},  {"--model", RunModelWorld},
-      {"--regions", RunRegionWorld},    {"--log", RunLogWorld},     {"--order", RunOrderWorld},
-      {"--spanning", RunSpanningWorld}, {"--tags", RunTagWorld},    {"--absence", RunAbsenceWorld},
-      {"--exact", RunExactWorld}};
+      {"--small-moves", RunMoveWorld}, {"--birth", RunBirthWorld},
+      {"--items", RunItemWorld},       {"--pages", RunPageWorld},
+      {"--locks", RunLockWorld},       {"--model", RunModelWorld},
+      {"--regions", RunRegionWorld},   {"--log", RunLogWorld},
+      {"--order", RunOrderWorld},      {"--spanning", RunSpanningWorld},
+      {"--tags", RunTagWorld},         {"--absence", RunAbsenceWorld},
+      {"--exact", RunExactWorld},      {"--pipelines", RunPipelineWorld}};
   for (size_t i = 0; i < words.size(); ++i) {
     if (!numbers.contains(words[i])) plan.flags += " " + words[i];
     if (words[i] == "--memory") {
@@ -212,7 +216,7 @@ int Main(const std::vector<std::string>& words) {
                  "[--memory] [--no-faults] [--feed] [--upgrade] [--moves | --small-moves | --birth "
                  "| --items | "
                  "--pages | --locks | --model | --regions | --log | --order | --spanning | "
-                 "--tags | --absence | --exact] [--md5] "
+                 "--tags | --absence | --exact | --pipelines] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

@@ -13,7 +13,7 @@ test_of() {
     supersedes-unread) echo server GivenUp ;;
     subscribes-once | waits-for-silent) echo server WaitingInACluster ;;
     prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
-      reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
+      passes-old-intent | lists-without-pattern | reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
     keeps-borrowed) echo server Borrowing ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
@@ -51,6 +51,8 @@ look_in_seeds() {  # a mutation, and the options
     nowait | forever | unread | grants-without-margin | \
       writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
     merges-beside-log | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
+    skips-validation | orders-no-teams | overtakes-* | follows-across-terms | resends-behind-later | batch-overtakes | \
+      releases-apart) runs=('--pipelines --nodes 5 --seeds 1000') ;;
     runs-before-caught-up) runs=('--model --nodes 3 --seeds 500') ;;
     shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;

@@ -138,6 +138,9 @@ class Node {
   void Take(const cluster::NodeAddress& from, const cluster::JoinReply* reply, int64_t now_us);
   // What is on its way to it, and from it.
   std::string Report() const;
+  Host CoordinatorOf(const std::string& key) const {
+    return HostOf(server_->parts().member.node().routing().CoordinatorOf({0, key}));
+  }
   // Whether some of what an operator has repaired is still to be done.
   bool compares() const {
     return server_->parts().member.node().repair().anti_entropy().schedule().asked_for() > 0;

@@ -19,6 +19,7 @@ WORLDS = [
     "--order", "--order --nodes 3", "--order --nodes 7",
     "--spanning", "--spanning --nodes 7", "--tags", "--tags --nodes 7",
     "--exact", "--exact --nodes 3", "--exact --nodes 7", "--exact --moves", "--upgrade", "--upgrade --order",
+    "--pipelines", "--pipelines --nodes 3", "--pipelines --nodes 7", "--pipelines --moves",
 ]
 TURN_SECONDS = 3
 

@@ -77,8 +77,8 @@ Task<Reply> BlockAttempt::Run(const Action& action) {
 
 Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database database,
                                resp::Protocol protocol) {
-  // During a failure the block might wait for one team, and stop the writes of all others.
-  if (!failure_ && routing().IsAllWellAtHome()) co_await HoldPattern(database, request.pattern);
+  if (!failure_ && !IsPlanted(Mutation::kListsWithoutPattern))
+    co_await HoldPattern(database, request.pattern);
   std::vector<Action> actions;
   for (const Part& part : parts_) {
     for (const StoredKey& key : part.keys) {
@@ -105,8 +105,14 @@ Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database databa
 
 // Holds a pattern key at each team, in the two steps that holds.h explains.
 Task<bool> BlockAttempt::HoldPattern(cluster::Database database, std::string_view pattern) {
-  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    // The block would stop the writes of all teams while it waits for one.
+    if (!calls_.HasWayTo(partition)) {
+      Fail(ErrorReply(kNoDecider));
+      co_return false;
+    }
     PartOf(partition);
+  }
   std::vector<StoredKey> keys;
   for (const Part& part : parts_) {
     StoredKey key(database, cluster::PatternKey(part.partition, pattern));

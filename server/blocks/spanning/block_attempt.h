@@ -28,7 +28,7 @@ class BlockAttempt {
   Task<Reply> Run(const Action& action);
   // As Run, but also on paused keys, and under either of their names.
   Task<std::vector<Reply>> RunOnAnyKeys(std::span<const Action> actions);
-  // Runs KEYS, SCAN or the like. It shows the block's own changes. While all is well, other
+  // Runs KEYS, SCAN or the like. It shows the block's own changes. Other
   // writes of keys that match its pattern wait from then on.
   Task<Reply> Walk(KeyspaceRequest request, cluster::Database database, resp::Protocol protocol);
 

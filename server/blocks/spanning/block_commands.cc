@@ -96,6 +96,7 @@ Task<Reply> BlockCommands::RunAcross(const KeyCommand& command) {
 Task<Reply> BlockCommands::Choose(const KeyCommand& command, OperationRequest& request) {
   const Operation& op = request.operation;
   if (command.command->gather != Gather::kNever) return RunByKey(command, request.keys);
+  if (std::holds_alternative<LastIdsOp>(op)) return ReadLastIds(command, request.keys);
   if (const auto* const read = std::get_if<XReadOp>(&op))
     return ReadStreams(command, request.keys, *read);
   if (const auto* const move = std::get_if<LMoveOp>(&op))
@@ -156,6 +157,21 @@ Task<Reply> BlockCommands::ReadStreams(const KeyCommand& command,
                                              : writer.Array(replies.size());
   for (const Reply& reply : replies)
     writer.Raw(std::string_view(reply.bytes).substr(reply.bytes.find('\n') + 1));
+  co_return all;
+}
+
+Task<Reply> BlockCommands::ReadLastIds(const KeyCommand& command,
+                                       std::span<const cluster::KeyRef> keys) {
+  std::vector<Action> reads;
+  reads.reserve(keys.size());
+  for (const cluster::KeyRef& ref : keys)
+    reads.push_back(PartOn(ref, command, {command.args[0], ref.key}));
+  const std::vector<Reply> replies = co_await attempt_.Run(reads);
+  if (const Reply* const error = FirstError(replies)) co_return *error;
+  std::string ids;
+  for (const Reply& reply : replies) ids += resp::ReplyValues(reply.bytes).TakeText();
+  Reply all;
+  resp::ReplyWriter(all.bytes, command.protocol).Bulk(ids);
   co_return all;
 }
 

@@ -44,6 +44,7 @@ class BlockCommands {
   Task<Reply> PopFirst(const KeyCommand& command, std::span<const cluster::KeyRef> keys);
   Task<Reply> ReadStreams(const KeyCommand& command, std::span<const cluster::KeyRef> keys,
                           const XReadOp& op);
+  Task<Reply> ReadLastIds(const KeyCommand& command, std::span<const cluster::KeyRef> keys);
   Task<Reply> MoveListItem(const KeyCommand& command, std::span<const cluster::KeyRef> keys,
                            const LMoveOp& op);
   Task<Reply> MoveMember(const KeyCommand& command, std::span<const cluster::KeyRef> keys);

@@ -101,7 +101,7 @@ Reply Branch::Import(const cluster::KeyRef& ref, std::string_view bytes) {
 
 // ---- intents
 
-std::vector<std::string> Branch::Intents(std::string_view outcome) {
+std::vector<std::string> Branch::Intents(std::string_view outcome, Ordering ordering) {
   std::map<cluster::KeyRef, std::span<const cluster::Change>, KeyBefore> changed;
   for (const KeyView::Changed& each : view_.changes()) changed[each.ref] = each.changes;
   std::vector<std::string> intents;
@@ -116,7 +116,8 @@ std::vector<std::string> Branch::Intents(std::string_view outcome) {
     intents.push_back(EncodeIntent({.outcome = outcome,
                                     .at_ms = began_.unix_ms,
                                     .seen = replaces ? SeenOf(ref) : cluster::Seen(),
-                                    .changes = cluster::EncodeChanges(made)}));
+                                    .changes = cluster::EncodeChanges(made),
+                                    .ordering = ordering}));
   }
   return intents;
 }
@@ -144,7 +145,7 @@ cluster::Change Branch::WholeString(const cluster::KeyRef& ref,
 }
 
 // The root of a large collection does not name its items. All that this replica has received stand
-// for them, so that an item which a plain write adds beside an overdue intent stays.
+// for them, so that an item which a plain write adds beside a passable intent stays.
 cluster::Seen Branch::SeenOf(const cluster::KeyRef& ref) {
   const auto container = replica_.LoadContainer(ref, loaded_);
   if (!container) return {};

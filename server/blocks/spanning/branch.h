@@ -28,7 +28,7 @@ class Branch {
   void Hold(std::span<const cluster::KeyRef> keys);
   Reply Run(const Action& action);
   // Returns the value of an intent for each of keys(). No action may follow.
-  std::vector<std::string> Intents(std::string_view outcome);
+  std::vector<std::string> Intents(std::string_view outcome, Ordering ordering);
 
   const std::vector<StoredKey>& keys() const { return keys_; }
   KeyView& view() { return view_; }

@@ -157,11 +157,12 @@ Reply Branches::RunActions(const Step& step, Branch& branch) {
                            [&view](const cluster::KeyRef& ref) { return view.Resume(ref); }))
     return ErrorReply(kHoldsLost);
   branch.Hold(step.keys);
+  const size_t most_bytes = step.step->is_batch ? kLineCreditBytes / 2 : kMostBranchBytes;
   Reply replies;
   for (const Action& action : *actions) {
     AppendActionReply(branch.Run(action), replies.bytes);
     if (!view.spoiled_by().empty()) return ErrorReply(view.spoiled_by());
-    if (replies.bytes.size() > kMostBranchBytes) return ErrorReply(kBranchTooLarge);
+    if (replies.bytes.size() > most_bytes) return ErrorReply(kBranchTooLarge);
   }
   replies.summary.integer = view.has_changes() ? 1 : 0;
   return replies;
@@ -179,7 +180,7 @@ void Branches::Answer(const Step& step, Reply reply, cluster::Time now) {
 void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
   open.is_prepared = true;
   Branch& branch = *open.branch;
-  std::vector<std::string> intents = branch.Intents(step.args.back());
+  std::vector<std::string> intents = branch.Intents(step.args.back(), step.step->ordering);
   if (IsPlanted(Mutation::kNoIntentForReadKey) && !branch.view().has_changes()) {
     intents.clear();
     Drop(step.step->branch);
@@ -207,7 +208,7 @@ void Branches::Commit(const Step& step, Branch& branch, cluster::Time now) {
                         now);
 }
 
-// An intent that is gone has been applied before. Without the branch, other writes may have come
+// An intent that is gone has been applied before. Without the branch, sloppy writes may have come
 // between, and the changes replace only what the block has seen.
 void Branches::Apply(const Step& step, const Open* open, cluster::Time now) {
   Writes writes;

@@ -31,6 +31,8 @@ void IntentFields(auto& io, auto& intent) {
   io.Bytes(intent.outcome).Varint(intent.at_ms);
   io.Require(intent.at_ms >= 0 && intent.at_ms <= cluster::kMaxExpireAt);
   io.Value(intent.seen).Bytes(intent.changes);
+  if (io.Continues(intent.ordering != Ordering::kLinearizable))
+    io.U8(intent.ordering).Require(intent.ordering < Ordering::kLinearizable);
 }
 
 void OutcomeFields(auto& io, auto& keys) {

@@ -13,6 +13,7 @@
 #include "resp/reply_writer.h"
 #include "server/client/key_map.h"
 #include "server/client/reply.h"
+#include "server/table/traits.h"
 
 namespace cartwheel::server {
 
@@ -48,6 +49,7 @@ struct Intent {
   int64_t at_ms = 0;           // the time at which the block has seen the key
   cluster::Seen seen{};        // the writes that the changes replace
   std::string_view changes{};  // as in change_codec.h; none if the block has only read the key
+  Ordering ordering = Ordering::kLinearizable;  // as in StepHead
 };
 std::string EncodeIntent(const Intent& intent);
 std::optional<Intent> DecodeIntent(std::string_view bytes);

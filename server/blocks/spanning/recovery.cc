@@ -11,6 +11,7 @@ void Recovery::Beat() {
   constexpr size_t kMostBlocksAtOnce = 1024;
   std::erase_if(under_way_, [](const auto& each) { return each.second.is_done(); });
   cluster::BlockRecords& records = replica_.block_records();
+  for (const auto& [name, record] : records.all()) JudgeIntent(name, record);
   std::map<Work, Found> due;
   std::vector<std::string> gone;  // listed, but without a record
   for (const auto& [name, record] : records.all()) {
@@ -26,6 +27,26 @@ void Recovery::Beat() {
     const bool is_outcome = work.second == cluster::BlockRecordName::Kind::kOutcome;
     under_way_.emplace(work, Resolve(std::move(found), is_outcome));
   }
+}
+
+// An intent cannot end while its anchor or its own team has no majority.
+void Recovery::JudgeIntent(const std::string& name, const cluster::BlockRecords::Listed& record) {
+  using enum cluster::IntentState;
+  constexpr uint32_t kBeatsOfYoung = 2;
+  if (record.name.kind != cluster::BlockRecordName::Kind::kIntent || record.beats < kBeatsOfYoung)
+    return;
+  const cluster::Time now = calls_.now();
+  const auto is_cut_off = [&](std::string_view key) {
+    return member_.node().ways(now).To(cluster::PartitionOfKey(key), now.monotonic_us).is_cut_off;
+  };
+  const bool is_own_cut_off = is_cut_off(name);
+  const auto value = replica_.Read({0, name}, now.unix_ms);
+  const auto intent = value && *value ? DecodeIntent((*value)->bytes) : std::nullopt;
+  const bool may_end = intent && !is_own_cut_off && !is_cut_off(intent->outcome);
+  replica_.block_records().SetState(name, may_end ? kPending
+                                          : intent && intent->ordering < Ordering::kInHome
+                                              ? kPassable
+                                              : kStranded);
 }
 
 // The coordinator acts first. The other owners act too in the end, since it may lack the record.
@@ -57,6 +78,7 @@ void Recovery::Add(const std::string& name, const cluster::BlockRecordName& part
     found.with_intents = DecodeOutcome(value).value_or(std::vector<StoredKey>());
   } else if (const auto intent = DecodeIntent(value)) {
     found.outcome = intent->outcome;
+    found.head.ordering = intent->ordering;
     found.with_intents.emplace_back(parts.ref.database, parts.ref.key);
   }
 }

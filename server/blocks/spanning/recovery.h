@@ -3,6 +3,8 @@
 // An old intent is applied or erased, as the team of its outcome says. For an old outcome all
 // intents are applied, and then it is erased. Each step is a decision that may be repeated, so it
 // does no harm if the gateway or another owner is at the same work.
+//
+// While a team of a block is cut off, its intents are marked as passable or stranded.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +36,7 @@ class Recovery {
     std::vector<StoredKey> with_intents;
   };
 
+  void JudgeIntent(const std::string& name, const cluster::BlockRecords::Listed& record);
   bool IsDue(const cluster::BlockRecords::Listed& record) const;
   static void Add(const std::string& name, const cluster::BlockRecordName& parts,
                   std::string_view value, Found& found);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
+#include "server/blocks/spanning/flush.h"
 #include "server/blocks/spanning/swap.h"
 #include "server/invoke/client_words.h"
 #include "server/peers/cluster_errors.h"
@@ -39,6 +40,13 @@ SpanningBlock::SpanningBlock(const Parts& parts, const DecisionAttempts::Decisio
                .session = request.options.session,
                .writes = &writes_} {
   request_.args.List(args_);
+  const Command& command = *request_.command;
+  const bool is_plain = command.parse != nullptr || command.HasTrait(kCarriesBatch);
+  if (is_plain) ordering_ = OrderingOf(command, args_);
+  // Reads and writes that merge stay in their client's region.
+  options_.levels.decides_locally |= ordering_ < Ordering::kInHome &&
+                                     !options_.levels.writes_in_home &&
+                                     !parts.member.node().ring().is_home();
 }
 
 void SpanningBlock::Beat() {
@@ -63,18 +71,23 @@ Task<Reply> SpanningBlock::Run() {
 }
 
 bool SpanningBlock::HasScript() const {
+  if (request_.command->HasTrait(kCarriesBatch)) return false;
   if (!request_.command->HasTrait(kCarriesTransaction)) return IsBlock(*request_.command);
   return std::ranges::any_of(DecodeTransaction(args_[1])->commands,
                              [](const auto& args) { return IsBlock(*FindByArgs(args)); });
 }
 
-// Lost holds are a normal part of contention. Any other refusal shows a failure: a decision then
-// has the usual deadline, and a plain write goes on without a block.
+// Whether its gateway has another way for it while a team has no majority: by team, or singly.
+bool SpanningBlock::MayRunOtherwise() const {
+  return request_.command->HasTrait(kCarriesBatch) ||
+         (request_.command->gather != Gather::kNever && ordering_ < Ordering::kInHome);
+}
+
+// Lost holds are a normal part of contention. Any other refusal shows a failure, after which the
+// block has the usual deadline.
 Task<Reply> SpanningBlock::MakeAttempts() {
   const int64_t deadline_us = parts_.calls.deadline_us();
   const int64_t began_us = parts_.now.monotonic_us;
-  const Ordering ordering = OrderingOf(*request_.command, args_);
-  const bool is_plain = IsPlainWrite(ordering) && ordering != Ordering::kInHome;
   std::optional<int64_t> refused_at_us;
   for (int attempts = 1;; ++attempts) {
     Reply reply = co_await BeginAttempt();
@@ -90,15 +103,19 @@ Task<Reply> SpanningBlock::MakeAttempts() {
     if (status == Status::kUncertain) co_return *failure;
     const int64_t now_us = parts_.now.monotonic_us;
     const bool has_lost_holds = ErrorTextOf(failure->bytes) == kHoldsLost.text;
+    const bool lacks_majority =
+        status == Status::kRetry || ErrorTextOf(failure->bytes) == kNoMajority.text;
+    if (!has_lost_holds && lacks_majority && MayRunOtherwise()) {
+      status = Status::kRetry;
+      co_return *failure;
+    }
     if (!has_lost_holds && !refused_at_us) refused_at_us = now_us;
-    const bool goes_on = has_lost_holds
-                             ? now_us < began_us + kDeadlinesForHolds * deadline_us
-                             : status == Status::kRetry &&
-                                   now_us < std::max(*refused_at_us + deadline_us,
-                                                     parts_.calls.patient_until_us()) &&
-                                   (!is_plain || parts_.calls.routing().IsAllWellAtHome());
+    const bool goes_on = has_lost_holds ? now_us < began_us + kDeadlinesForHolds * deadline_us
+                                        : status == Status::kRetry &&
+                                              now_us < std::max(*refused_at_us + deadline_us,
+                                                                parts_.calls.patient_until_us());
     if (!goes_on) {
-      status = is_plain ? Status::kRetry : Status::kError;
+      status = Status::kError;
       co_return *failure;
     }
     if (!has_lost_holds || attempts % 8 == 0) co_await parts_.calls.Sleep(kAttemptAgainAfterUs);
@@ -109,11 +126,14 @@ Task<Reply> SpanningBlock::BeginAttempt() {
   const cluster::Ring& ring = parts_.member.node().ring();
   const CallOptions& client = request_.options;
   const bool is_local =
-      client.levels.decides_locally && !client.levels.writes_in_home && !ring.is_home();
+      options_.levels.decides_locally && !options_.levels.writes_in_home && !ring.is_home();
+  const bool may_tell = parts_.member.node().peers().version().AllSpeak(cluster::kExactProtocol);
   const StepHead head{
       .branch = {.block = cluster::NextRandom(random_state_)},
       .age = age_,
-      .scope = is_local ? cluster::ScopeOfRegion(ring.own_region().name) : cluster::kHomeScope};
+      .scope = is_local ? cluster::ScopeOfRegion(ring.own_region().name) : cluster::kHomeScope,
+      .ordering = may_tell ? ordering_ : Ordering::kLinearizable,
+      .is_batch = may_tell && request_.command->HasTrait(kCarriesBatch)};
   attempt_.emplace(parts_.calls, head, options_);
   commands_.emplace(*attempt_, parts_.replica, parts_.executor, parts_.calls.now());
   block_.Begin({client.database, client.protocol, client.user, 0, parts_.member.self()}, no_keys_,
@@ -184,6 +204,16 @@ Task<Reply> SpanningBlock::RunCommand(const Command& command, Args args, resp::P
     if (!request) co_return ErrorReply(request.error());
     Task<Reply> walk = attempt_->Walk(*request, session.database, protocol);
     co_return co_await walk;
+  }
+  if (command.walk != WalkKind::kNone) {
+    const auto request = ParseKeyspaceRequest(command, args);
+    if (!request) co_return ErrorReply(request.error());
+    const bool is_of_all = request->kind == WalkKind::kFlushAll;
+    const size_t end = is_of_all ? cluster::kMaxDatabases : session.database + 1;
+    for (size_t each = is_of_all ? 0 : session.database; each < end; ++each)
+      co_await FlushInBlock(static_cast<cluster::Database>(each), parts_.member.tagging(),
+                            *attempt_);
+    if (attempt_->has_failed()) co_return Reply();
   }
   Reply reply;
   if (command.publishes()) {

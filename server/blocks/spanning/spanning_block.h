@@ -57,6 +57,7 @@ class SpanningBlock final : ScriptHost {
   void Log(ScriptLogLevel level, std::string_view text) override { BlockSession::Log(level, text); }
 
   bool HasScript() const;
+  bool MayRunOtherwise() const;
   Task<Reply> MakeAttempts();
   Task<Reply> BeginAttempt();
   Task<Reply> RunTransaction();
@@ -68,7 +69,8 @@ class SpanningBlock final : ScriptHost {
 
   const Parts& parts_;
   DecisionAttempts::Decision request_;
-  std::vector<std::string_view> args_;  // views into `request_`
+  std::vector<std::string_view> args_;           // views into `request_`
+  Ordering ordering_ = Ordering::kLinearizable;  // as in StepHead
   uint64_t random_state_;
   BlockAge age_;
   // The steps have writes of their own, and so a line of their own in the Forwarder. In the

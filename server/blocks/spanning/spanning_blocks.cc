@@ -35,7 +35,7 @@ bool SpanningBlocks::Work(Now now) {
   has_worked |= calls_.Resume(parts_.member.node_driver().TimeOf(now));
   for (const uint64_t decision : begun) {
     const DecisionAttempts::Decision* const request = cluster_.router().attempts().Find(decision);
-    if (request == nullptr) continue;  // its client is gone
+    storage::Check(request != nullptr, "a call is kept until its attempt has ended");
     Running& running = running_[decision];
     running.block =
         std::make_unique<SpanningBlock>(parts_, *request, cluster::NextRandom(random_state_));
@@ -48,7 +48,7 @@ bool SpanningBlocks::Work(Now now) {
 
 Task<bool> SpanningBlocks::Run(uint64_t decision, SpanningBlock& block) {
   Reply reply = co_await block.Run();
-  cluster_.EndSpanning(decision, std::move(reply), calls_.now());
+  cluster_.EndSpanning(decision, std::move(reply));
   ended_.push_back(decision);
   co_return true;
 }

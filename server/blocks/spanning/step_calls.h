@@ -52,6 +52,10 @@ class StepCalls {
   cluster::Time now() const { return now_; }
   int64_t deadline_us() const { return config_.dyn_deadline * 1000; }
   const cluster::Routing& routing() const { return calls_.routing(); }
+  // Whether a step at the partition's team in this region need not wait for a majority.
+  bool HasWayTo(cluster::Partition partition) const {
+    return config_.dyn_undecided || calls_.ways().To(partition, now_.monotonic_us).exists;
+  }
   const cluster::Tagging& tagging() const { return calls_.router().tagging(); }
   int64_t patient_until_us() const { return calls_.router().attempts().patient_until_us(); }
   bool is_idle() const { return rounds_.empty() && sleeping_.empty(); }

@@ -95,17 +95,13 @@ Task<Reply> Swap::Write() {
 
 }  // namespace
 
-// During a failure a listing holds no keys. The second round then finds those that were created, or
-// renamed, before the others were held.
 Task<Reply> SwapOverTeams(DatabasePair pair, const cluster::Tagging& tagging,
                           BlockAttempt& attempt) {
   if (pair.first == pair.second) co_return OkReply();
   Swap swap(pair, tagging, attempt);
-  for (int round = 0; round < 2; ++round) {
-    bool fits = co_await swap.List();
-    if (fits) fits = co_await swap.Read();
-    if (!fits) co_return ErrorReply(TooLargeToSwap());
-  }
+  bool fits = co_await swap.List();
+  if (fits) fits = co_await swap.Read();
+  if (!fits) co_return ErrorReply(TooLargeToSwap());
   co_return co_await swap.Write();
 }
 

@@ -46,7 +46,7 @@ TEST_F(BlockRecordsTest, AnIntentIsKnownAfterAStartAndAfterAFailedDeletion) {
   EXPECT_EQ(Intent(), IntentState::kPending);
   EXPECT_EQ(store_.block_records().IntentOn({0, kKey.key}), IntentState::kNone);
   for (uint32_t i = 0; i < BlockRecords::kBeatsInDeadline; ++i) store_.block_records().Beat();
-  EXPECT_EQ(Intent(), IntentState::kOverdue);
+  EXPECT_EQ(Intent(), IntentState::kPending) << "no clock ends an intent";
   Write(Change::Delete());
   EXPECT_EQ(Intent(), IntentState::kNone);
   engine_.FailCommits(storage::Error::Kind::kNoSpace);

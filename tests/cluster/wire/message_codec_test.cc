@@ -47,7 +47,8 @@ TEST(MessageCodec, PlacesWithFineBitsComeBack) {
 }
 
 TEST(MessageCodec, TheStateOfAnIntentComesBack) {
-  for (const IntentState intent : {IntentState::kPending, IntentState::kOverdue}) {
+  for (const IntentState intent :
+       {IntentState::kPassable, IntentState::kPending, IntentState::kStranded}) {
     const Message message = ReadReply{.id = RequestId{9}, .intent = intent};
     EXPECT_EQ(Decoded(Encoded(message)), message);
   }
@@ -64,6 +65,8 @@ TEST(MessageCodec, EveryKindHasASample) {
 bool IsOfExactProtocol(const Message& message) {
   const auto has_them = [](const auto& each) {
     if constexpr (requires { each.is_exact; }) return each.is_exact;
+    if constexpr (requires { each.of.has_value(); }) return each.of.has_value();
+    if constexpr (requires { each.summary; }) return each.summary.version != 0;
     return false;
   };
   return std::visit(has_them, message);
@@ -129,12 +132,18 @@ Message WithoutItsEnd(Message message) {
   if (auto* const copy = std::get_if<Replicate>(&message)) copy->delta.reset();
   if (auto* const read = std::get_if<Read>(&message)) read->pages.reset();
   if (auto* const reply = std::get_if<ReadReply>(&message)) reply->pages.reset();
+  if (auto* const news = std::get_if<MemberNews>(&message)) news->of.reset();
+  if (auto* const reply = std::get_if<ForwardReply>(&message);
+      reply != nullptr && std::exchange(reply->summary.version, 0) != 0)
+    return message;
   if (auto* const forward = std::get_if<Forward>(&message)) {
+    const bool had_place = std::exchange(forward->place, {}).line != 0;
+    if (had_place) return message;
     forward->follows = false;
     forward->stamp = {};
     forward->user.reset();
     forward->session.named.clear();
-    forward->is_exact = forward->is_alone_in_line = false;
+    forward->is_exact = forward->is_relayed = false;
     forward->relays = 0;
   }
   if (auto* const standing = std::get_if<Standing>(&message)) standing->is_exact = false;
@@ -176,7 +185,8 @@ TEST(MessageCodec, ACutPayloadIsRefusedAndSoIsALongerOne) {
         const size_t without_port = payload.size() - (hello->client_tls_port == 0 ? 0 : 2);
         if (size == without_port || EndsAnEarlierHello(size, without_port)) continue;
       }
-      if (cut == Encoded(WithoutItsEnd(message))) continue;
+      const Message shorter = WithoutItsEnd(message);
+      if (cut == Encoded(shorter) || cut == Encoded(WithoutItsEnd(shorter))) continue;
       EXPECT_FALSE(decoded.has_value()) << message.index() << " cut to " << size;
     }
     // A Hello may go on, behind its TLS port.

@@ -15,20 +15,14 @@ constexpr cluster::NodeId kWithIndex{4};
 constexpr CallShape kGet{.keys = 1, .only_reads = true};
 constexpr CallShape kMget{.keys = 2, .only_reads = true, .can_be_split = true};
 constexpr CallShape kSinter{.keys = 2, .only_reads = true};
-constexpr CallShape kSet{
-    .ordering = Ordering::kLikeKey, .keys = 1, .may_become_block = true, .stands_in_line = true};
-constexpr CallShape kMset{
-    .ordering = Ordering::kLikeKey, .keys = 2, .may_become_block = true, .can_be_split = true};
-constexpr CallShape kRename{.ordering = Ordering::kLikeKey, .keys = 2, .may_become_block = true};
-constexpr CallShape kPop{.ordering = Ordering::kLinearizable,
-                         .keys = 1,
-                         .may_become_block = true,
-                         .stands_in_line = true};
+constexpr CallShape kSet{.ordering = Ordering::kLikeKey, .keys = 1};
+constexpr CallShape kMset{.ordering = Ordering::kLikeKey, .keys = 2, .can_be_split = true};
+constexpr CallShape kRename{.ordering = Ordering::kInHome, .keys = 2};
+constexpr CallShape kPop{.ordering = Ordering::kLinearizable, .keys = 1};
 constexpr CallShape kScript{.ordering = Ordering::kLinearizable, .keys = 2, .is_block = true};
 constexpr CallShape kScriptWithoutKeys{.ordering = Ordering::kLinearizable, .is_block = true};
 
-constexpr KeyPlaces kTogether{
-    .self = kSelf, .of_first_key = kOfFirstKey, .decider = kDecider, .is_all_well = true};
+constexpr KeyPlaces kTogether{.self = kSelf, .of_first_key = kOfFirstKey, .decider = kDecider};
 constexpr KeyPlaces kHere{.self = kSelf, .of_first_key = kSelf, .decider = kSelf};
 
 template <typename Struct, typename Field>
@@ -43,18 +37,12 @@ Struct With(Struct all, bool Struct::* flag) {
 
 const KeyPlaces kApart =
     With(With(kTogether, &KeyPlaces::has_several_teams), &KeyPlaces::has_several_nodes);
-const KeyPlaces kApartInFailure = With(kApart, &KeyPlaces::is_all_well, false);
+const KeyPlaces kApartAndCutOff = With(kApart, &KeyPlaces::is_cut_off);
 
 TEST(CallPlan, OneKeyGoesToItsNode) {
   EXPECT_EQ(PlanOf(kGet, kTogether), (CallPlan{kAtNode, kOfFirstKey}));
-  EXPECT_EQ(PlanOf(kSet, kTogether), (CallPlan{kAtNode, kOfFirstKey, true}));
-  EXPECT_EQ(PlanOf(kPop, kTogether), (CallPlan{kDecision, kDecider, true}));
-}
-
-TEST(CallPlan, OnlyAnotherNodeKeepsTheOrderAndOfDecisionsOnlyWhileNoKeyMoves) {
-  EXPECT_FALSE(PlanOf(kSet, kHere).keeps_order);
-  EXPECT_FALSE(PlanOf(kPop, kHere).keeps_order);
-  EXPECT_FALSE(PlanOf(kPop, With(kTogether, &KeyPlaces::is_moving)).keeps_order);
+  EXPECT_EQ(PlanOf(kSet, kTogether), (CallPlan{kAtNode, kOfFirstKey}));
+  EXPECT_EQ(PlanOf(kPop, kTogether), (CallPlan{kDecision, kDecider}));
 }
 
 TEST(CallPlan, WritesOfSeveralTeamsAreASpanningBlock) {
@@ -63,19 +51,20 @@ TEST(CallPlan, WritesOfSeveralTeamsAreASpanningBlock) {
   EXPECT_EQ(PlanOf(With(kScript, &CallShape::finds_keys), kTogether), CallPlan{kSpanning});
 }
 
-TEST(CallPlan, InAFailureOnlyPlainWritesOfSeveralTeamsGoOnWithoutABlock) {
-  EXPECT_EQ(PlanOf(kMset, kApartInFailure), CallPlan{kByKey});
-  EXPECT_EQ(PlanOf(kRename, kApartInFailure), (CallPlan{kKept, kOfFirstKey}));
-  EXPECT_EQ(PlanOf(kScript, kApartInFailure), CallPlan{kSpanning});
-  const CallHistory again{.attempt = CallAttempt::kWithoutBlock};
-  EXPECT_EQ(PlanOf(With(kMset, &CallShape::history, again), kApart), CallPlan{kByKey});
-  EXPECT_EQ(PlanOf(With(kRename, &CallShape::history, again), kApart),
-            (CallPlan{kAtNode, kOfFirstKey}));
+TEST(CallPlan, OnlyAWriteThatMergesIsSplitAndOnlyIfOneOfItsTeamsIsCutOff) {
+  EXPECT_EQ(PlanOf(kMset, kApartAndCutOff), CallPlan{kByTeam});
+  for (const CallShape& shape : {kRename, kScript})
+    EXPECT_EQ(PlanOf(shape, kApartAndCutOff), CallPlan{kSpanning});
 }
 
-TEST(CallPlan, AReadOfSeveralTeamsIsSplitOrRunsAtItsGateway) {
-  EXPECT_EQ(PlanOf(kMget, kApart), CallPlan{kByKey});
-  EXPECT_EQ(PlanOf(kSinter, kApart), (CallPlan{kKept, kSelf}));
+TEST(CallPlan, ATransactionWithAFlushIsASpanningBlockEvenInOneTeam) {
+  EXPECT_EQ(PlanOf(With(kScript, &CallShape::flushes), With(kTogether, &KeyPlaces::is_one_team)),
+            CallPlan{kSpanning});
+}
+
+TEST(CallPlan, AReadOfSeveralTeamsIsValidatedOrABlock) {
+  EXPECT_EQ(PlanOf(kMget, kApart), CallPlan{kValidated});
+  EXPECT_EQ(PlanOf(kSinter, kApart), CallPlan{kSpanning});
 }
 
 TEST(CallPlan, AReadOfOneTeamRunsWholeAtOneOwner) {
@@ -105,14 +94,14 @@ TEST(CallPlan, AReadAtThisNodeMayTakeADetour) {
 }
 
 TEST(CallPlan, ALaterAttemptGoesToTheDeciderUnlessItsKeysHaveParted) {
-  const CallHistory later{.attempt = CallAttempt::kLater};
+  const CallHistory later{.is_later = true};
   EXPECT_EQ(PlanOf(With(kScript, &CallShape::history, later), kTogether),
             (CallPlan{kDecision, kDecider}));
   EXPECT_EQ(PlanOf(With(kScript, &CallShape::history, later), kApart), CallPlan{kSpanning});
 }
 
 // Over the whole table of first attempts on several keys.
-TEST(CallPlan, NoDecisionAndNoBlockIsSplitOrRunsOnSeveralTeamsWithoutSpanning) {
+TEST(CallPlan, NoCallOfSeveralTeamsRunsAtOneNodeAndNoDecisionIsSplit) {
   constexpr unsigned kFlags = 11;
   for (unsigned bits = 0; bits < 1U << kFlags; ++bits) {
     const auto flag = [bits](unsigned number) { return (bits >> number & 1) != 0; };
@@ -129,15 +118,13 @@ TEST(CallPlan, NoDecisionAndNoBlockIsSplitOrRunsOnSeveralTeamsWithoutSpanning) {
     places.has_several_teams = flag(6) && !flag(5);
     places.has_several_nodes = flag(7);
     places.has_tag_rules = flag(8);
-    places.is_all_well = flag(9);
-    places.is_moving = flag(10);
+    places.is_cut_off = flag(9);
+    places.may_part = flag(10);
     const CallWay way = PlanOf(shape, places).way;
-    if (!shape.wants_term() && !shape.is_block) {
-      EXPECT_TRUE(way != kSpanning && way != kDecision) << bits;
-    } else if (places.has_several_teams) {
-      EXPECT_EQ(way, kSpanning) << bits;
+    if (places.has_several_teams) {
+      EXPECT_EQ(way, shape.only_reads && shape.can_be_split ? kValidated : kSpanning) << bits;
     } else {
-      EXPECT_TRUE(way != kByKey && (!shape.wants_term() || way == kDecision || way == kSpanning))
+      EXPECT_TRUE(way != kByTeam && (!shape.wants_term() || way == kDecision || way == kSpanning))
           << bits;
     }
   }

@@ -13,6 +13,7 @@
 namespace cartwheel::server::spanning_test {
 namespace {
 
+using testing::AllOf;
 using testing::AnyOf;
 using testing::HasSubstr;
 using testing::StartsWith;
@@ -410,14 +411,13 @@ TEST_F(Spanning, ATransactionWithoutNamedKeysCountsAllKeysOfABlockOrNone) {
   EXPECT_THAT(nodes_.at(OfA()).Take("counter"), testing::EndsWith("*1\r\n:2\r\n"));
 }
 
-TEST_F(Spanning, ATransactionOfListingsNeedsNoMajority) {
-  const std::vector<size_t> nodes = nodes_.NodesFor("");
-  nodes_.CutOff(nodes[0]);
-  nodes_.CutOff(nodes[1]);
+TEST_F(Spanning, AListingAndAFlushFailWhileATeamHasNoMajority) {
+  Run("MSET A 1 B 2");
+  nodes_.CutOff(Owners(keys_[1])[0]);
+  nodes_.CutOff(Owners(keys_[1])[1]);
   nodes_.Advance(5 * kSecond);
-  Send(nodes[2], "counter", "MULTI\r\nDBSIZE\r\nDBSIZE\r\nEXEC");
-  nodes_.Advance(5 * kSecond);
-  EXPECT_THAT(nodes_.at(nodes[2]).Take("counter"), testing::EndsWith("*2\r\n:0\r\n:0\r\n"));
+  for (const char* const line : {"KEYS *", "FLUSHALL", R"~(EVAL "return redis.call('dbsize')" 0)~"})
+    EXPECT_THAT(Run(line), StartsWith("(error)")) << line;
 }
 
 TEST_F(Spanning, AListingStopsOnlyWritesThatMatchAndOnlyWhileItsGatewayLives) {
@@ -437,13 +437,55 @@ TEST_F(Spanning, AListingStopsOnlyWritesThatMatchAndOnlyWhileItsGatewayLives) {
   nodes_.Resume(gateway_);
 }
 
-TEST_F(Spanning, AListingHoldsNoKeysWhileANodeIsDown) {
+TEST_F(Spanning, AListingHoldsItsPatternWhileANodeIsDown) {
   Run("SET A 1");
   nodes_.CutOff(OfB());
   nodes_.Advance(3 * kSecond);
   Send(gateway_, "lister", R"~(EVAL "return redis.call('dbsize')" 0)~");
-  while (nodes_.Hop()) ASSERT_EQ(HoldsAt(OfA()).size(), 0U);
+  HopUntil([&] { return HoldsAt(OfA()).size() > 0; });
+  nodes_.Advance(kSecond);
   EXPECT_EQ(nodes_.at(gateway_).Take("lister"), ":1\r\n");
+}
+
+TEST_F(Spanning, AReadOfSeveralTeamsNeverShowsHalfABlock) {
+  for (int hops = 0; hops < 12; ++hops) {
+    Run("MSET A 100 B 100");
+    nodes_.Advance(kSecond / 10);
+    Send(gateway_, "reader", "MGET A B");
+    for (int i = 0; i < hops % 3; ++i) nodes_.Hop();
+    nodes_.Stall(gateway_);
+    Send(OfB(), "payer", std::string(kPay) + "A B");
+    for (int i = 0; i < hops * 4; ++i) nodes_.Hop();
+    nodes_.Resume(gateway_);
+    nodes_.Advance(kSecond);
+    EXPECT_EQ(nodes_.at(OfB()).Take("payer"), "+OK\r\n");
+    EXPECT_THAT(nodes_.at(gateway_).Take("reader"),
+                AnyOf("*2\r\n$3\r\n100\r\n$3\r\n100\r\n", "*2\r\n$2\r\n99\r\n$3\r\n101\r\n"));
+  }
+}
+
+TEST_F(Spanning, NoClockLetsAWritePassAnIntent) {
+  gateway_ = Owners(keys_[1])[2];
+  Run("MSET A 100 B 100");
+  Pay();
+  StallWithRecordAt(OfB());
+  for (uint32_t i = 0; i < 2 * cluster::BlockRecords::kBeatsInDeadline; ++i)
+    nodes_.at(OfB()).server().parts().replica.block_records().Beat();
+  Send(OfB(), "writer", "SET B 7");
+  nodes_.Hop();
+  nodes_.Resume(gateway_);
+  nodes_.Advance(kSecond);
+  EXPECT_EQ(PayersReply(), "+OK\r\n");
+  EXPECT_EQ(nodes_.at(OfB()).Take("writer"), "+OK\r\n");
+  EXPECT_EQ(Run("MGET A B"), "1) \"99\"\n2) \"7\"");
+  EXPECT_THAT(Run(OfB(), "INFO dynamo"), HasSubstr("sloppy_without_majority:0"));
+}
+
+TEST_F(Spanning, ATransactionThatCannotBeOneBlockIsRefused) {
+  for (const char* const line : {"MULTI", "INCR A", "CONFIG SET maxclients 99", "INCR B"})
+    Run(line);
+  EXPECT_THAT(Run("EXEC"), AllOf(StartsWith("(error) EXECABORT"), HasSubstr("config|set")));
+  EXPECT_EQ(Run("EXISTS A B"), "(integer) 0");
 }
 
 TEST_F(Spanning, ABlockEndsAfterItsClientHasGone) {
@@ -525,7 +567,7 @@ TEST_F(Spanning, TheGatewayFindsOutThatALostAnchorHasCommitted) {
   nodes_.Resume(OfA());
 }
 
-TEST_F(Spanning, AKeyIsDynamosAgainWhileItsOutcomeCannotBeReached) {
+TEST_F(Spanning, AKeyIsRefusedWhileItsOutcomeCannotBeReached) {
   Run(R"~(EVAL "for i = 1, 200 do redis.call('rpush', KEYS[1], 'old ' .. i) end" 1 B)~");
   Send(gateway_, "payer",
        R"~(EVAL "redis.call('incr', KEYS[1]) redis.call('del', KEYS[2])" 2 A B)~");
@@ -539,20 +581,36 @@ TEST_F(Spanning, AKeyIsDynamosAgainWhileItsOutcomeCannotBeReached) {
   nodes_.Advance(3 * kSecond);
   EXPECT_THAT(PayersReply(), StartsWith("-UNCERTAIN"));
   EXPECT_THAT(Run(OfB(), "LPOP B"), StartsWith("(error) NOREPLICAS"));
-  EXPECT_EQ(Run(OfB(), "RPUSH B new"), "(integer) 201");
-  EXPECT_EQ(Run(OfB(), "LLEN B"), "(integer) 201");
+  EXPECT_THAT(Run(OfB(), "RPUSH B new"), StartsWith("(error) NOREPLICAS"));
+  EXPECT_THAT(Run(OfB(), "LLEN B"), StartsWith("(error) NOREPLICAS"));
   nodes_.HealAll();
   AwaitEnd();
-  for (size_t node = 0; node < kNodes; ++node) EXPECT_EQ(Run(node, "LRANGE B 0 -1"), "1) \"new\"");
+  for (size_t node = 0; node < kNodes; ++node) EXPECT_EQ(Run(node, "EXISTS B"), "(integer) 0");
+}
+
+TEST_F(Spanning, WritesThatMergePassTheIntentOfAnMsetWhoseAnchorIsCutOff) {
+  Send(gateway_, "payer", "MSET A 1 B 2");
+  StallWithRecordAt(OfA());
+  for (const size_t node : Owners(keys_[0])) {
+    for (const size_t other : Owners(keys_[1])) nodes_.Cut(node, other);
+  }
+  nodes_.Resume(gateway_);
+  nodes_.Advance(3 * kSecond);
+  PayersReply();
+  EXPECT_EQ(Run(OfB(), "SET B 3"), "OK");
+  EXPECT_THAT(Run(OfB(), "INFO dynamo"), HasSubstr("sloppy_without_majority:1"));
+  nodes_.HealAll();
+  AwaitEnd();
+  EXPECT_EQ(Run("MGET A B"), "1) \"1\"\n2) \"3\"");
 }
 
 TEST_F(Spanning, NoWriteOfATransactionRunsAfterItsBlockHasFailed) {
   Run("SET B kept");
   nodes_.CutOff(Owners(keys_[0])[1]);
   nodes_.CutOff(gateway_);
-  Send(OfB(), "payer", "MULTI\r\nSELECT 1\r\nINCRBY A 1\r\nSCRIPT FLUSH\r\nSET B lost\r\nEXEC");
+  Send(OfB(), "payer", "MULTI\r\nSELECT 1\r\nINCRBY A 1\r\nSET B lost\r\nSCRIPT FLUSH\r\nEXEC");
   nodes_.Advance(10 * kSecond);
-  EXPECT_THAT(nodes_.at(OfB()).Take("payer"), HasSubstr("*4\r\n-"));
+  EXPECT_THAT(nodes_.at(OfB()).Take("payer"), HasSubstr("QUEUED\r\n-"));
   EXPECT_EQ(Run(OfB(), "GET B"), "\"kept\"");
 }
 
@@ -563,7 +621,7 @@ TEST_F(Spanning, ACommandOnAVeryLargeCollectionSaysThatItNeedsAMajority) {
   nodes_.Advance(10 * kSecond);
   Send(OfA(), "client", "SUNIONSTORE A B");
   nodes_.Advance(5 * kSecond);
-  EXPECT_THAT(nodes_.at(OfA()).Take("client"), StartsWith("-NOREPLICAS the keys are on different"));
+  EXPECT_THAT(nodes_.at(OfA()).Take("client"), StartsWith("-NOREPLICAS"));
 }
 
 TEST_F(Spanning, APlainWriteOfSeveralKeysNeedsNoMajority) {

@@ -1,4 +1,4 @@
-// A pipeline of scripts at a node that does not coordinate their keys.
+// Pipelines at a node that does not coordinate their keys.
 #include <string>
 #include <vector>
 
@@ -10,15 +10,15 @@
 #include "tests/random.h"
 #include "tests/server/cluster_tester.h"
 
-namespace cartwheel::server::script_chain_test {
+namespace cartwheel::server::pipelines_test {
 namespace {
 
 constexpr int64_t kMs = 1000;
 
 // Each script adds to one list, and returns its length. So the replies show the order.
-class Chains : public testing::TestWithParam<size_t> {
+class Lines : public testing::TestWithParam<size_t> {
  protected:
-  Chains() { CalmDown(); }
+  Lines() { CalmDown(); }
 
   void CalmDown() {
     nodes_.Advance(500 * kMs);
@@ -65,14 +65,14 @@ class Chains : public testing::TestWithParam<size_t> {
   int texts_ = 0;
 };
 
-INSTANTIATE_TEST_SUITE_P(OfNodes, Chains, testing::Values(3, 5));
+INSTANTIATE_TEST_SUITE_P(OfNodes, Lines, testing::Values(3, 5));
 
-TEST_P(Chains, ScriptsOnOneKeyLeaveTogether) {
-  EXPECT_EQ(Send(Scripts(100)), 32U);
+TEST_P(Lines, ScriptsOnOneKeyLeaveTogether) {
+  EXPECT_EQ(Send(Scripts(100)), 100U);
   ExpectInOrder(100);
 }
 
-TEST_P(Chains, NoScriptOvertakesOneThatIsRefusedOrSpans) {
+TEST_P(Lines, NoScriptOvertakesOneThatIsRefusedOrSpans) {
   EXPECT_EQ(Send(Scripts(2) + UnknownScript() + Scripts(3)), 6U);
   ExpectInOrder(6);
   CalmDown();
@@ -80,7 +80,7 @@ TEST_P(Chains, NoScriptOvertakesOneThatIsRefusedOrSpans) {
   ExpectInOrder(6);
 }
 
-TEST_P(Chains, ScriptsThatComeTooLateRunOnceAndInOrder) {
+TEST_P(Lines, ScriptsThatComeTooLateRunOnceAndInOrder) {
   nodes_.Stall(coordinator_);
   EXPECT_EQ(Send(Scripts(5)), 5U);
   nodes_.Advance(255 * kMs);
@@ -88,7 +88,7 @@ TEST_P(Chains, ScriptsThatComeTooLateRunOnceAndInOrder) {
   ExpectInOrder(5);
 }
 
-TEST_P(Chains, ScriptsAtALostCoordinatorAreUncertainAndDoNotRunAgain) {
+TEST_P(Lines, ScriptsAtALostCoordinatorAreUncertainAndDoNotRunAgain) {
   nodes_.Freeze(coordinator_);
   EXPECT_EQ(Send(Scripts(5)), 5U);
   nodes_.Settle();
@@ -102,7 +102,7 @@ TEST_P(Chains, ScriptsAtALostCoordinatorAreUncertainAndDoNotRunAgain) {
   ExpectInOrder(5);
 }
 
-TEST_P(Chains, NothingStaysOfAClientThatLeaves) {
+TEST_P(Lines, NothingStaysOfAClientThatLeaves) {
   EXPECT_EQ(Send(UnknownScript() + Scripts(3)), 4U);
   nodes_.Settle();
   nodes_.at(gateway_).Disconnect("c");
@@ -111,14 +111,14 @@ TEST_P(Chains, NothingStaysOfAClientThatLeaves) {
   ExpectInOrder(4);
 }
 
-TEST_P(Chains, TheScriptsOfAUserWithLimitsKeepTheirOrderToo) {
+TEST_P(Lines, TheScriptsOfAUserWithLimitsKeepTheirOrderToo) {
   EXPECT_EQ(nodes_.Run(gateway_, "ACL SETUSER app on >secret ~q +@all"), "OK");
   EXPECT_EQ(nodes_.Run(gateway_, "c", "AUTH app secret"), "OK");
   Send(Scripts(1) + UnknownScript() + Scripts(3));
   ExpectInOrder(5);
 }
 
-TEST_P(Chains, RandomPipelinesKeepTheirOrderBesideAnotherClient) {
+TEST_P(Lines, RandomPipelinesKeepTheirOrderBesideAnotherClient) {
   Random random(1);
   for (int round = 0; round < 20; ++round) {
     for (int i = 0; i < 30; ++i) {
@@ -136,5 +136,65 @@ TEST_P(Chains, RandomPipelinesKeepTheirOrderBesideAnotherClient) {
   }
 }
 
+// Five nodes, and keys of all teams.
+class OverTeams : public testing::Test {
+ protected:
+  static constexpr int kKeys = 500;
+
+  // Returns the number of hops until all replies are there.
+  int Load(std::string_view value) {
+    std::string lines;
+    for (int i = 0; i < kKeys; ++i) lines += fmt::format("SET k{} {}\r\n", i, value);
+    nodes_.at(0).Receive("client", lines);
+    int hops = 0;
+    std::string replies;
+    for (; replies.size() < 5UL * kKeys && hops < 10'000; ++hops) {
+      if (!nodes_.Hop()) nodes_.Advance(kMs);
+      replies += nodes_.at(0).Take("client");
+    }
+    EXPECT_EQ(replies.find('-'), std::string::npos) << replies;
+    return hops;
+  }
+  uint64_t batches() { return nodes_.at(0).server().parts().cluster_calls->batches(); }
+
+  ClusterTester nodes_{5};
+};
+
+TEST_F(OverTeams, WaitingWritesAndReadsGoInBatches) {
+  Load("first");
+  EXPECT_LT(Load("v"), 60);
+  const uint64_t of_writes = batches();
+  std::string lines;
+  std::string wanted;
+  for (int i = 0; i < kKeys; ++i) {
+    lines += fmt::format("GET k{}\r\n", i);
+    wanted += "$1\r\nv\r\n";
+  }
+  nodes_.at(0).Receive("client", lines + "LLEN k1\r\n");
+  nodes_.Advance(100 * kMs);
+  EXPECT_THAT(nodes_.at(0).Take("client"), testing::StartsWith(wanted + "-WRONGTYPE"));
+  EXPECT_GT(batches(), of_writes);
+}
+
+TEST_F(OverTeams, OrderKeyNeedsNoBatchAndEndsWithReset) {
+  EXPECT_EQ(nodes_.Run(0, "DYN.QUORUM ORDER KEY"), "OK");
+  Load("first");
+  EXPECT_LT(Load("v"), 20);
+  EXPECT_EQ(batches(), 0U);
+  nodes_.Run(0, "RESET");
+  Load("v");
+  EXPECT_GT(batches(), 0U);
+}
+
+TEST_F(OverTeams, TheWritesOfAClientThatLeavesStillRun) {
+  std::string lines;
+  for (int i = 0; i < kKeys; ++i) lines += fmt::format("SET k{} v\r\n", i);
+  nodes_.at(0).Receive("gone", lines);
+  nodes_.at(0).Disconnect("gone");
+  nodes_.Advance(1000 * kMs);
+  EXPECT_EQ(nodes_.Run(1, "DBSIZE"), fmt::format("(integer) {}", kKeys));
+  EXPECT_TRUE(nodes_.at(0).server().parts().cluster_calls->HasDrained());
+}
+
 }  // namespace
-}  // namespace cartwheel::server::script_chain_test
+}  // namespace cartwheel::server::pipelines_test

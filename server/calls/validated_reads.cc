@@ -1,0 +1,161 @@
+#include "server/calls/validated_reads.h"
+
+#include <algorithm>
+#include <boost/container/flat_map.hpp>
+#include <span>
+#include <utility>
+
+#include "server/execute/block.h"
+#include "server/peers/cluster_errors.h"
+#include "storage/check.h"
+#include "storage/mutation.h"
+
+namespace cartwheel::server {
+namespace {
+
+Args ArgsOf(const CommandPart& part) {
+  return {part.args.data(), part.args.size()};
+}
+
+}  // namespace
+
+void ValidatedReads::Begin(uint64_t decision, Args args, cluster::Time now) {
+  const DecisionAttempts::Decision& request = *router_.attempts().Find(decision);
+  const auto [at, is_new] = reads_.try_emplace(decision);
+  storage::Check(is_new, "a call has one attempt at a time");
+  Read& read = at->second;
+  read.kept.Assign(args);
+  std::vector<std::string_view> words;
+  read.kept.List(words);
+  read.is_batch = request.command->HasTrait(kCarriesBatch);
+  if (read.is_batch) {
+    const auto batch = DecodeTransaction(words[1]);
+    storage::Check(batch.has_value(), "this node has encoded the batch");
+    read.wholes.reserve(batch->commands.size());
+    read.parts.reserve(batch->commands.size());
+    for (const Args each : batch->commands) Split(read, *FindByArgs(each), each, request.options);
+  } else {
+    Split(read, *request.command, words, request.options);
+  }
+  ReadParts(decision, read, request.options, now);
+}
+
+void ValidatedReads::Split(Read& read, const Command& command, Args args,
+                           const CallOptions& options) {
+  storage::Check(command.HasFlag(kReadOnly), "only reads are validated");
+  const auto place_of = [&](std::string_view key) {
+    return PartPlace{
+        router_.CoordinatorOf(command, Ordering::kNone, {options.database, key}, options.levels)};
+  };
+  Whole& whole = read.wholes.emplace_back(Whole{&command, read.parts.size(), 1});
+  if (command.gather == Gather::kNever) {
+    KeyIndexesOf(command, args, key_indexes_);
+    read.parts.push_back(
+        {&command, {place_of(args[key_indexes_.at(0)]), {args.begin(), args.end()}}});
+    return;
+  }
+  SplitCommand split = SplitByPlace(command, args, place_of);
+  whole.parts = split.parts.size();
+  whole.part_of_key = std::move(split.part_of_key);
+  for (CommandPart& part : split.parts) read.parts.push_back({&command, std::move(part)});
+}
+
+// The parts of a batch at one node are a line, so that their replies have a line's credit.
+void ValidatedReads::ReadParts(uint64_t id, Read& read, const CallOptions& of_client,
+                               cluster::Time now) {
+  ++read.attempts;
+  read.replies.assign(read.parts.size(), {});
+  read.is_confirming = read.has_failed = false;
+  read.versions = 0;
+  CallOptions options = of_client;
+  options.wants_version = !options.levels.reads_any_owner();
+  boost::container::flat_map<cluster::NodeId, uint64_t> last_at;
+  size_t bytes_here = 0;
+  for (size_t i = 0; i < read.parts.size() && !read.has_failed; ++i) {
+    const auto& [command, words] = read.parts[i];
+    const cluster::NodeId node = words.place.node;
+    if (read.is_batch && node != node_.self()) {
+      const uint64_t before = std::exchange(last_at[node], ++numbers_);
+      options.place = {LineIdOf(id, kNoLine), numbers_, before};
+    }
+    ++read.missing;
+    const auto run =
+        router_.BeginAt(node, ForValidation{id, i}, *command, ArgsOf(words), options, now);
+    options.place = {};
+    bytes_here += run ? run->reply_bytes : 0;
+    read.has_failed = read.is_batch && bytes_here >= kLineCreditBytes;
+  }
+}
+
+// A part without a version is sloppy, or has failed by itself. Nothing can be confirmed of it.
+void ValidatedReads::Confirm(uint64_t id, Read& read, CallOptions options, cluster::Time now) {
+  read.is_confirming = true;
+  boost::container::flat_map<cluster::NodeId, std::vector<std::string_view>> asked;
+  for (size_t i = 0; i < read.parts.size() && !IsPlanted(Mutation::kSkipsValidation); ++i) {
+    const uint64_t version = read.replies[i].summary.version;
+    if (version == 0) continue;
+    read.versions += version;
+    const auto& [command, words] = read.parts[i];
+    std::vector<std::string_view>& args = asked[words.place.node];
+    if (args.empty()) args.push_back(kVersions.name);
+    KeyIndexesOf(*command, ArgsOf(words), key_indexes_);
+    for (const size_t index : key_indexes_) args.push_back(words.args[index]);
+  }
+  options.wants_version = true;
+  options.session = nullptr;
+  read.missing = asked.size();
+  for (const auto& [node, args] : asked)
+    router_.BeginAt(node, ForValidation{id, 0}, kVersions, args, options, now);
+}
+
+void ValidatedReads::On(const ForValidation& part, Reply reply, cluster::Time now) {
+  constexpr int kMostAttempts = 2;
+  Read& read = reads_.at(part.read);
+  storage::Check(read.missing > 0, "a part is answered once");
+  if (read.is_confirming) {
+    read.versions -= reply.summary.version;
+  } else {
+    read.has_failed |= reply.summary.status == Status::kRetry;
+    read.replies.at(part.part) = std::move(reply);
+  }
+  if (--read.missing > 0) return;
+
+  const DecisionAttempts::Decision* const request = router_.attempts().Find(part.read);
+  if (request == nullptr) return void(reads_.erase(part.read));
+  const CallOptions options = request->options;
+  if (!read.is_confirming && !read.has_failed) Confirm(part.read, read, options, now);
+  if (read.missing > 0) return;
+  if (!read.has_failed && read.versions == 0)
+    return End(part.read, Combine(read, options.protocol));
+  ++failures_;
+  // The calls of a batch may as well go in smaller batches, or singly.
+  if (read.is_batch && read.has_failed) return End(part.read, ErrorReply(kOvertakes));
+  if (read.attempts < kMostAttempts) return ReadParts(part.read, read, options, now);
+  reads_.erase(part.read);
+  router_.Span(part.read);
+}
+
+Reply ValidatedReads::Combine(Read& read, resp::Protocol protocol) {
+  const bool uncommitted = std::ranges::any_of(read.replies, &Reply::uncommitted);
+  const auto reply_to = [&](const Whole& whole) {
+    if (whole.part_of_key.empty()) return std::move(read.replies[whole.first_part]);
+    const auto replies = std::span(read.replies).subspan(whole.first_part, whole.parts);
+    return GatherReplies(*whole.command, replies, protocol, whole.part_of_key);
+  };
+  Reply all;
+  if (read.is_batch) {
+    resp::ReplyWriter(all.bytes, protocol).Array(read.wholes.size());
+    for (const Whole& whole : read.wholes) all.bytes += reply_to(whole).bytes;
+  } else {
+    all = reply_to(read.wholes[0]);
+  }
+  all.uncommitted = uncommitted;
+  return all;
+}
+
+void ValidatedReads::End(uint64_t id, Reply reply) {
+  reads_.erase(id);
+  results_.push_back({ForDecision{id}, std::move(reply)});
+}
+
+}  // namespace cartwheel::server
