@@ -407,6 +407,10 @@ bool DurableEngine::HasRoom() {
   return !disk_.IsFull(log_->bytes(), Reserve::kBytes);
 }
 
+uint64_t DurableEngine::BytesLeftOnDisk() {
+  return disk_.FreeBytes() + base_->free_bytes();
+}
+
 Usage DurableEngine::usage() const {
   return {.bytes_in_memory = table_.bytes() + batch_.bytes(),
           .bytes_on_disk = base_->bytes_on_disk() + log_->bytes(),

@@ -66,6 +66,7 @@ class DurableEngine : public Engine {
   bool WritesMustWait() const override { return writes_wait_; }
   bool IsFull() const override;
   bool HasRoom() override;
+  uint64_t BytesLeftOnDisk() override;
   void StartFlush() override { flush_wanted_ = true; }
   Result<void> Flush() override;
   void Configure(const Settings& settings) override;

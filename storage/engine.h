@@ -227,6 +227,8 @@ class Engine : public Reader {
   // After a Commit that failed: whether the disk has room for changes again. Tries it, so ask
   // seldom.
   virtual bool HasRoom() { return true; }
+  // Returns about how many more bytes the disk can take. It asks the system, so ask seldom.
+  virtual uint64_t BytesLeftOnDisk() { return UINT64_MAX; }
 
   // Begins to flush everything committed, as soon as the flush that runs now, if any, has ended.
   virtual void StartFlush() {}

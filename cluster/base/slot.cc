@@ -38,6 +38,11 @@ constexpr std::array<Table, 8> kTables = MakeTables();
 
 constinit RingHash ring_hash_in_use = RingHash::kCrc16;
 
+[[gnu::noinline]] Slot SlotByMd5(std::string_view key) {
+  const auto digest = Md5(HashTag(key));
+  return static_cast<Slot>(digest[0] << 6 | digest[1] >> 2);
+}
+
 }  // namespace
 
 uint16_t Crc16(std::string_view bytes) {
@@ -70,9 +75,7 @@ Slot RedisSlotOf(std::string_view key) {
 }
 
 [[gnu::flatten]] Slot SlotOf(std::string_view key) {
-  if (ring_hash_in_use == RingHash::kCrc16) return RedisSlotOf(key);
-  const auto digest = Md5(HashTag(key));
-  return static_cast<Slot>(digest[0] << 6 | digest[1] >> 2);
+  return ring_hash_in_use == RingHash::kCrc16 ? RedisSlotOf(key) : SlotByMd5(key);
 }
 
 RingHash RingHashInUse() {

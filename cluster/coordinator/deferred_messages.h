@@ -1,5 +1,5 @@
-// Holds the messages from other nodes that would show or change the record of an open key. They
-// wait here for a quiet moment, in which no key is open (decision/quiet.h).
+// Keeps messages from other nodes that have to wait: for a quiet moment, in which no key is open
+// (decision/quiet.h), or for the end of a hold.
 #pragma once
 
 #include <deque>
@@ -28,6 +28,7 @@ class DeferredMessages {
     bytes_ += deferred.frame.size();
   }
 
+  bool empty() const { return messages_.empty(); }
   std::deque<Deferred> Take() {
     bytes_ = 0;
     return std::exchange(messages_, {});

@@ -139,6 +139,7 @@ void Node::PeerDown(NodeId peer, Time now) {
   if (!peers_.LinkDown(peer)) return;
   epochs_.PeerDown(peer);
   deferred_.PeerDown(peer);
+  behind_holds_.PeerDown(peer);
   FollowLinks(now);
   teams_.PeerDown(peer, now);
   FollowTeams(now);
@@ -217,17 +218,25 @@ void Node::OnTime(Time now) {
 // deferred messages are handled first, since their senders are waiting for answers.
 void Node::WorkInQuiet(Time now) {
   quiet_.NoteServed();
-  for (const auto& [from, frame] : deferred_.Take()) {
-    const auto message = DecodeMessage(PeekFrame(frame).value());
-    storage::Check(message.has_value(), "what was understood once is so again");
-    OnMessage(from, *message, now);
-  }
+  Replay(deferred_, now);
   writes_.OnQuiet(now);
   turn_.NoteUncommitted(regions_.stream().has_refused());
   regions_.stream().SendRefusedAgain(now);
   if (now.monotonic_us >= repair_.retirement().NextDeadline())
     repair_.retirement().SetLogged(teams_.WithUnappliedWrites());
   repair_.OnTime(now);
+}
+
+void Node::OfferHeldCopies(Time now) {
+  if (!behind_holds_.empty()) Replay(behind_holds_, now);
+}
+
+void Node::Replay(DeferredMessages& messages, Time now) {
+  for (const auto& [from, frame] : messages.Take()) {
+    const auto message = DecodeMessage(PeekFrame(frame).value());
+    storage::Check(message.has_value(), "what was understood once is so again");
+    OnMessage(from, *message, now);
+  }
 }
 
 // Call after each input to teams_. Passes the new outcomes of logged writes on to writes_.
@@ -326,6 +335,9 @@ void Node::Route(NodeId from, const M& message, Time now) {
     ++statistics_.unknown_messages;
   } else if constexpr (kTakerOf<M> == Taker::kNode) {
     if (!quiet_.is_now() && MustWaitForQuiet(message)) return deferred_.Add(from, message);
+    if constexpr (kIsAmong<M, Replicate>) {
+      if (IsHeld(message)) return behind_holds_.Add(from, message);
+    }
     if constexpr (requires { On(from, message, now); }) {
       On(from, message, now);
     } else {
@@ -372,6 +384,11 @@ void Node::On(NodeId from, const Together& message, Time now) {
   };
   if (!quiet_.is_now() && std::ranges::any_of(messages, must_wait))
     return deferred_.Add(from, message);
+  const auto is_held = [this](const Message& each) {
+    const auto* const copy = std::get_if<Replicate>(&each);
+    return copy != nullptr && IsHeld(*copy);
+  };
+  if (std::ranges::any_of(messages, is_held)) return behind_holds_.Add(from, message);
   const ReplicaService::Block block = service_.BeginBlock(messages);
   for (const Message& each : messages) {
     if (!service_.Refuses(from, each, block)) OnMessage(from, each, now);

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -106,6 +107,10 @@ class Node {
   // Sets whether an atomic block may have keys in several slots, if these belong to one team. If
   // not, all keys of a block must be in one slot.
   void JoinSlots(bool joins) { joins_slots_ = joins; }
+  // Copies from other regions wait while `is_held` is true for their key, or they would end the
+  // block that holds it. Call OfferHeldCopies when a hold has ended.
+  void SetHeldKeys(std::function<bool(const KeyRef&)> is_held) { is_held_ = std::move(is_held); }
+  void OfferHeldCopies(Time now);
   // Returns the partitions whose transfer to this node is finished, in ascending order. The node
   // has fetched all their records for a move, or has all decisions of their former team.
   std::vector<Partition> Arrived() const;
@@ -192,6 +197,10 @@ class Node {
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(NodeId from, const Stored& message, Time now);
   void On(NodeId from, const Together& message, Time now);
+  bool IsHeld(const Replicate& copy) const {
+    return copy.passes_on && is_held_ && is_held_(copy.ref);
+  }
+  void Replay(DeferredMessages& messages, Time now);
   void On(NodeId from, const TeamTalk& message, Time now);
   void On(NodeId from, const TellHorizons& message, Time now);
   void On(NodeId from, const Standing& message, Time now);
@@ -210,6 +219,8 @@ class Node {
   TurnState turn_;
   Quiet quiet_{store_.open_keys()};
   DeferredMessages deferred_;
+  DeferredMessages behind_holds_;
+  std::function<bool(const KeyRef&)> is_held_;
   RequestNumbers numbers_;
   NodeStatistics statistics_;
   std::optional<bool> was_alone_;  // the value of Ownership::alone at the last SetRing

@@ -64,6 +64,20 @@ bool Regions::HearsAllWriters(Partition partition, size_t w) const {
          IsPlanted(Mutation::kRemovesExpiredUnheard);
 }
 
+// A gap among the dots shows the writes that are missing of one coordinator. The reports show those
+// of an earlier coordinator.
+bool Regions::IsIncomplete(Partition partition) const {
+  if (ring_.is_home() || !store_.Owns(partition)) return false;
+  const ReceivedDots& received = store_.vnodes().Of(partition).received;
+  const auto is_ahead = [&](NodeId owner) {
+    const OwnerWord* const word = collector_.LastWordOf(partition, owner);
+    return collector_.AwaitsWordOf(owner) ||
+           (word != nullptr && !received.Includes(word->received));
+  };
+  return received.missing() > 0 ||
+         std::ranges::any_of(ring_.home_region().holders[partition], is_ahead);
+}
+
 Rivals Regions::RivalsOf(Partition partition, size_t w) const {
   if (IsPlanted(Mutation::kKnowsNoRivals)) return Rivals::kNone;
   if (!absences_.are_all_settled() && MissesWriters(partition, w)) return Rivals::kUnheard;

@@ -40,6 +40,9 @@ class Regions {
   // nodes of any region have stored. Two kinds of writes may still be missing: the very latest ones
   // of other regions, and those that only given-up owners have.
   bool HearsAllWriters(Partition partition, size_t w) const;
+  // Whether this replica is outside the home, and knows that it lacks writes of the partition. It
+  // may then have later ones without earlier ones, since hints and repair go key by key.
+  bool IsIncomplete(Partition partition) const;
   // Returns which owners may change a key's expiry without knowing of a write that this node makes
   // now (Rivals in effect.h). docs/versions.md has the rules for such changes (R17).
   Rivals RivalsOf(Partition partition, size_t w) const;

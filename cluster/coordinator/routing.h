@@ -77,6 +77,7 @@ class Routing {
   bool HaveOneTeam(Partition one, Partition another) const;
 
   bool IsHealthy(NodeId node) const { return node == self_ || peers_.IsHealthy(node); }
+  bool ReachesMajorityOf(Partition partition) const { return parts_.ways.To(partition, 0).exists; }
   bool IsFull(NodeId node) const { return peers_.status().IsFull(node); }
   // Whether the node is healthy, and is neither starting nor shutting down.
   bool Serves(NodeId node) const {

@@ -357,7 +357,7 @@ void WriteQuorum::Decide(const WriteOutcome& outcome) {
 }
 
 // Called when the levels are reached. Acknowledges the write as soon as each owner that may have a
-// lease has stored it, or has lost its lease (PassOver) for being too slow or out of reach.
+// lease has stored it, or is passed over for being too slow or out of reach.
 void WriteQuorum::AwaitOwners(int64_t now_us) {
   patient_until_us_ = std::min(patient_until_us_, now_us + options_.patience_us);
   bool waits = false;

@@ -59,9 +59,8 @@ class WriteQuorum {
     int64_t rpc_timeout_us = 250'000;
     // After this time the write gets its outcome, even if answers are missing.
     int64_t deadline_us = 1'000'000;
-    // How long the write still waits for an awaited owner (one that may have a lease) before that
-    // owner's lease is revoked. The time counts from the moment when the levels are reached, so no
-    // lease is revoked only because the coordinator, or the whole network, is slow.
+    // How long the write still waits for an awaited owner (one that may have a lease) after its
+    // levels are reached.
     int64_t patience_us = 20'000;
     bool needs_majority = false;  // true for a decision, which a majority of owners must store
   };

@@ -104,6 +104,9 @@ std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
   const Candidates candidates = CandidatesFor(partition, levels, deletes, is_logged);
   WriteQuorum::Options options = options_;
   options.needs_majority = is_logged && !HasGoneOwner(ring_, partition);
+  // No lease ends for a write beside the log, so a slow owner would go on reading without it.
+  if (!is_logged && routing_.ReachesMajorityOf(partition))
+    options.patience_us = options.rpc_timeout_us;
   auto request = std::make_unique<Request>(self_, candidates, levels, options, now.monotonic_us);
   request->is_logged = is_logged;
   if (const auto& outcome = request->quorum.outcome()) {

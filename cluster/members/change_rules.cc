@@ -73,7 +73,9 @@ struct Refusals {
   }
 
   std::string WhyNotPlanRules() const {
-    if (topology.tagging.change) return "keys are getting other tags; try again after CLUSTER WAIT";
+    if (topology.tagging.change)
+      return "keys are getting other tags; CLUSTER WAIT waits for that, and CLUSTER CANCEL takes "
+             "it back";
     return WithoutMajority();
   }
 
@@ -176,7 +178,7 @@ struct Refusals {
   }
 
   std::string operator()(const CancelPlan& change) const {
-    if (!change.halts && !topology.planned_n && !topology.planned_rules &&
+    if (!change.halts && !change.turns && !topology.planned_n && !topology.planned_rules &&
         std::ranges::none_of(topology.members, IsDroppable))
       return "there is nothing to cancel";
     return WithoutMajority();
@@ -263,8 +265,13 @@ struct Effects {
   }
 
   Topology operator()(const CancelPlan& change) const {
-    if (change.halts)
-      return HasMovesToHalt(topology) ? Halted(topology, std::string(kCancelled)) : topology;
+    if (change.halts || change.turns) {
+      Topology stopped = change.halts && HasMovesToHalt(topology)
+                             ? Halted(topology, std::string(kCancelled))
+                             : topology;
+      if (change.turns) stopped.tagging = topology.tagging.Cancelled();
+      return stopped;
+    }
     Topology changed = WithEachMember([](TopologyMember& member) {
       if (!IsDroppable(member)) return;
       member.planned_weight.reset();
@@ -299,8 +306,10 @@ Topology WithLearnt(const Topology& topology, const std::vector<TagRule>& learnt
 }
 
 MemberChange Pinned(MemberChange change, const Topology& topology) {
-  if (auto* const cancel = std::get_if<CancelPlan>(&change))
+  if (auto* const cancel = std::get_if<CancelPlan>(&change)) {
+    cancel->turns &= topology.tagging.Cancelled() != topology.tagging;
     cancel->halts = HasMovesToHalt(topology);
+  }
   if (auto* const replace = std::get_if<ReplaceMember>(&change)) {
     // The new member gets the weight that the replaced member is planned to have. If the replaced
     // member is planned to leave, its present weight is used.

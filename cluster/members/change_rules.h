@@ -54,10 +54,13 @@ struct MoveHome {
   std::string region;
   bool is_forced = false;
 };
-// Halts the moves that are under way, until the next CommitPlan. If there are no moves to halt, it
-// drops the plan instead. But members whose weight is still 0 keep their planned weight.
+// Halts the moves that are under way, until the next CommitPlan, and turns a change of the tag
+// rules round. If there is neither, it drops the plan instead. But members whose weight is still 0
+// keep their planned weight.
 struct CancelPlan {
-  bool halts = false;  // true to halt the moves, false to drop the plan; Pinned sets it
+  bool turns =
+      false;  // the caller sets it if all members speak kExactProtocol; Pinned may clear it
+  bool halts = false;  // Pinned sets it
 };
 using MemberChange =
     std::variant<CommitPlan, ForgetMember, LeaveCluster, ReweightMember, ReplaceMember, SetCopies,

@@ -38,6 +38,7 @@ TombstoneCollector::Step TombstoneCollector::OnTime(int64_t now_us) {
 void TombstoneCollector::PeerUp(NodeId peer) {
   told_.erase(peer);
   untold_.insert(peer);
+  unheard_.insert(peer);
   for (Partition partition = 0; partition < kPartitions; ++partition) ForgetAhead(partition, peer);
 }
 
@@ -135,6 +136,7 @@ void TombstoneCollector::Tell(Partition partition, NodeId node, Messages& messag
 }
 
 bool TombstoneCollector::Heard(NodeId from, const TellReceived& message) {
+  unheard_.erase(from);
   bool changed = false;
   for (const auto& [partition, epoch, told] : message.partitions) {
     const bool both_own = ring_.Owns(self_, partition) && ring_.Keeps(from, partition);

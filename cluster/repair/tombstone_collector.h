@@ -63,6 +63,10 @@ class TombstoneCollector {
   bool Heard(NodeId from, const TellReceived& message);
   // Returns the owner's last report on the partition, or nullptr if there is none.
   const OwnerWord* LastWordOf(Partition partition, NodeId owner) const;
+  // Whether the owner is linked, and its reports are still those of an earlier link.
+  bool AwaitsWordOf(NodeId owner) const {
+    return unheard_.contains(owner) && peers_.IsHealthy(owner);
+  }
   // Returns the floor of the owners that this node still waits for (Absences::IsAwaited). If that
   // leaves an owner out, the call raises the partition's horizon, which the turn's commit must
   // store.
@@ -110,9 +114,10 @@ class TombstoneCollector {
   std::string walked_after_;  // the last store key walked in next_walked_
   std::map<NodeId, std::map<Partition, OwnerWord>> told_;  // the last reports sent to each peer
   std::set<NodeId> untold_;                                // peers that are to be sent all reports
-  std::set<Partition> soon_;                               // the partitions that TellSoon has named
-  std::map<Partition, Bases> bases_;                       // the other owners' reports
-  std::vector<uint64_t> epochs_;  // by partition: the epoch of its reports in `bases_`
+  std::set<NodeId> unheard_;          // peers that have sent no report since their link came up
+  std::set<Partition> soon_;          // the partitions that TellSoon has named
+  std::map<Partition, Bases> bases_;  // the other owners' reports
+  std::vector<uint64_t> epochs_;      // by partition: the epoch of its reports in `bases_`
   // Reports under a later epoch than this node knows. They are kept until this node learns of that
   // epoch, because their sender does not repeat them.
   std::map<Partition, std::map<NodeId, Ahead>> ahead_;

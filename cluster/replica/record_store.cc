@@ -437,7 +437,9 @@ int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
 // Expired values are dropped here and not left to the Reaper, because the Reaper may already have
 // passed their time in the expiry index.
 void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
-  if (ownership_.alone || container.HoldsCollection()) return;
+  const bool is_lasting_string = container.elements.empty() && !container.versions.empty() &&
+                                 container.versions[0].expire_at == kNoExpiry;
+  if (ownership_.alone || is_lasting_string || container.HoldsCollection()) return;
   // Drop an expiry that is left without items. Otherwise it would apply to the next collection that
   // is created under this key (docs/versions.md: R12).
   const bool counts = container.counter.IsLive();

@@ -11,6 +11,9 @@ namespace {
 
 constexpr std::string_view kTagInPattern = "{*}";
 
+// The stored byte that says how a change stands. Release 0.4 knows the first two.
+enum Course : uint8_t { kHasNoChange, kChanges, kIsCancelled, kHasTurned };
+
 // Removes and returns the bytes before the pattern's next "*" or "{*}".
 std::string_view TakeLiteral(std::string_view& pattern) {
   size_t end = std::min(pattern.find('*'), pattern.size());
@@ -100,7 +103,8 @@ bool TagRules::Pin(const KeyRef& stored) {
   PinnedKey key{stored.database, std::string(ClientNameOf(stored.key)),
                 std::string(RuleTagOf(stored.key))};
   const auto at = std::ranges::lower_bound(pinned, OrderOfPinned(key), std::less(), OrderOfPinned);
-  if (at == pinned.end() || *at != key) pinned.insert(at, std::move(key));
+  const bool is_new = at == pinned.end() || OrderOfPinned(*at) != OrderOfPinned(key);
+  (is_new ? *pinned.emplace(at) : *at) = std::move(key);
   return true;
 }
 
@@ -110,6 +114,8 @@ Tagging::Found Tagging::Find(const KeyRef& ref) const {
   const std::string_view old_tag = current.TagOf(ref);
   const std::string_view new_tag = change ? change->next.TagOf(ref) : old_tag;
   if (!change || new_tag == old_tag) return {old_tag};
+  if (change->turned_at && PlaceOfKey(change->next.StoredNameOf(ref)) >= *change->turned_at)
+    return {new_tag};
   const ScanPlace place = PlaceOfKey(current.StoredNameOf(ref));
   return place < change->from ? Found{new_tag} : Found{old_tag, place < change->until};
 }
@@ -142,10 +148,28 @@ Tagging Tagging::AfterPause() const {
 Tagging Tagging::AfterMove() const {
   Tagging after = *this;
   ++after.batches;
-  after.change = Retagging{.next = change->next, .from = change->until, .until = change->until};
+  after.change = Retagging{.next = change->next,
+                           .from = change->until,
+                           .until = change->until,
+                           .turned_at = change->turned_at};
+  if (change->is_cancelled) return after.Cancelled();
   if (change->until < kEndPlace) return after;
   after.current = change->next;
   after.change.reset();
+  return after.empty() ? Tagging() : after;
+}
+
+Tagging Tagging::Cancelled() const {
+  Tagging after = *this;
+  if (!change || change->turned_at) return after;
+  if (change->step == Retagging::Step::kMoves) {
+    after.change->is_cancelled = true;
+  } else if (change->from == 0) {
+    after.change.reset();
+  } else {
+    after.current = change->next;
+    after.change = Retagging{.next = current, .turned_at = change->from};
+  }
   return after.empty() ? Tagging() : after;
 }
 
@@ -167,22 +191,27 @@ std::vector<TagRule> TakeRules(ByteReader& in) {
 
 void AppendTagging(const Tagging& tagging, ByteWriter& out) {
   AppendWithPinned(tagging.current, out);
-  out.Varint(tagging.epoch).Varint(tagging.batches).U8(tagging.change ? 1 : 0);
-  if (!tagging.change) return;
+  out.Varint(tagging.epoch).Varint(tagging.batches);
+  if (!tagging.change) return void(out.U8(kHasNoChange));
   const Retagging& change = *tagging.change;
+  out.U8(change.turned_at ? kHasTurned : change.is_cancelled ? kIsCancelled : kChanges);
   AppendWithPinned(change.next, out);
   out.U8(std::to_underlying(change.step)).Varint(change.from).Varint(change.until);
   out.Bytes(change.trouble);
+  if (change.turned_at) out.Varint(*change.turned_at);
 }
 
 Tagging TakeTagging(ByteReader& in) {
   Tagging tagging{TakeWithPinned(in), std::nullopt, in.Varint(), in.Varint()};
-  const uint8_t changes = in.U8();
-  in.Require(changes <= 1);
-  if (changes == 0) return tagging;
-  const Retagging& change =
+  const uint8_t course = in.U8();
+  in.Require(course <= kHasTurned);
+  if (course == kHasNoChange) return tagging;
+  Retagging& change =
       tagging.change.emplace(Retagging{TakeWithPinned(in), static_cast<Retagging::Step>(in.U8()),
                                        in.Varint(), in.Varint(), std::string(in.Bytes())});
+  change.is_cancelled = course == kIsCancelled;
+  if (course == kHasTurned) change.turned_at = in.Varint();
+  in.Require(!change.is_cancelled || change.step == Retagging::Step::kMoves);
   in.Require(change.step <= Retagging::Step::kMoves && change.from < kEndPlace &&
              change.until <= kEndPlace);
   in.Require(tagging.has_pause() ? change.from < change.until : change.from == change.until);

@@ -69,7 +69,7 @@ struct Retagging {
   enum class Step : uint8_t {
     kRests = 0,   // there is no batch
     kPauses = 1,  // the keys of the batch are paused, and have their old names
-    kMoves = 2,   // they are paused, and get their new names; there is no way back
+    kMoves = 2,   // they are paused, and get their new names; the batch has to end
   };
 
   TagRules next;
@@ -77,7 +77,11 @@ struct Retagging {
   // The batch, as places of old names. The keys before `from` have their new names.
   ScanPlace from = 0;
   ScanPlace until = 0;
-  std::string trouble{};  // why no batch has moved for some time; printable ASCII
+  std::string trouble{};      // why no batch has moved for some time; printable ASCII
+  bool is_cancelled = false;  // at kMoves: it turns round after this batch
+  // Set if it has turned round, so that `next` are the former rules. Keys whose names by these
+  // rules are at this place or behind have never moved.
+  std::optional<ScanPlace> turned_at{};
 
   bool operator==(const Retagging&) const = default;
 };
@@ -106,6 +110,8 @@ struct Tagging {
   Tagging WithPause(ScanPlace until) const;
   Tagging AfterPause() const;
   Tagging AfterMove() const;
+  // Returns the state in which the keys get their former names back, at once or after this batch.
+  Tagging Cancelled() const;
 
   bool operator==(const Tagging&) const = default;
 };

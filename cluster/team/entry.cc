@@ -29,16 +29,39 @@ void TakeBody(ByteReader& in, LoggedWrite& write) {
   in.Require(write.form <= LoggedWrite::Form::kDeltaInPlace && !write.body.empty());
 }
 
+// `put` writes at its argument, and returns the end of what it has written.
+void AppendAtMost(size_t bytes, std::string& out, const auto& put) {
+  const size_t before = out.size();
+  out.resize_and_overwrite(before + bytes,
+                           [&](char* begin, size_t) { return put(begin + before) - begin; });
+}
+
 }  // namespace
 
 void EntryWriter::Add(const KeyRef& ref, const DotList& dots, const PageRanges& pages,
                       LoggedWrite::Form form, std::string_view body) {
-  ByteWriter names(names_);
-  names.U8(ref.database).Bytes(ref.key).Varint(dots.size());
-  for (const Dot dot : dots) names.Name(dot.actor).Varint(dot.number);
-  names.Varint(pages.size());
-  for (const PageRange range : pages) PutRange(range, [&names](uint64_t word) { names.U64(word); });
-  ByteWriter(bodies_).U8(static_cast<uint8_t>(form)).Bytes(body);
+  const size_t most = 1 + 3 * kMaxVarintBytes + ref.key.size() +
+                      dots.size() * (sizeof(ActorId) + kMaxVarintBytes) +
+                      pages.size() * kMostRangeBytes;
+  AppendAtMost(most, names_, [&](char* at) {
+    const auto put_word = [&at](uint64_t word) {
+      StoreLittle<sizeof(word)>(word, at);
+      at += sizeof(word);
+    };
+    *at++ = static_cast<char>(ref.database);
+    at = PutVarint(dots.size(), PutBytes(ref.key, PutVarint(ref.key.size(), at)));
+    for (const Dot dot : dots) {
+      put_word(static_cast<uint64_t>(dot.actor));
+      at = PutVarint(dot.number, at);
+    }
+    at = PutVarint(pages.size(), at);
+    for (const PageRange range : pages) PutRange(range, put_word);
+    return at;
+  });
+  AppendAtMost(1 + kMaxVarintBytes + body.size(), bodies_, [&](char* at) {
+    *at++ = static_cast<char>(form);
+    return PutBytes(body, PutVarint(body.size(), at));
+  });
   is_whole_ &= form == LoggedWrite::Form::kCopy;
 }
 

@@ -7,6 +7,7 @@
 #include "server/execute/stored_items.h"
 #include "server/invoke/client_words.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 namespace {
@@ -78,6 +79,7 @@ ScriptEngine& BlockRunner::MakeEngine() {
 
 std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args args,
                                                    const Options& options, Now now) {
+  storage::Check(!paused_, "one block runs at a time");
   options_ = options;
   now_ = now;
   view_.Clear();

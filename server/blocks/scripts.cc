@@ -8,6 +8,7 @@
 #include "server/peers/cluster_errors.h"
 #include "server/peers/node_driver.h"
 #include "server/text/text.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 namespace {
@@ -33,6 +34,7 @@ void Scripts::Run(CommandContext& context) {
 }
 
 void Scripts::RunHere(CommandContext& context) {
+  storage::Check(cluster_ == nullptr, "in a cluster a script runs at its coordinator");
   Session& session = context.session;
   const int64_t began_us = telemetry_.lap_us();
   const BlockRunner::Options options{
@@ -68,7 +70,7 @@ void Scripts::Forward(CommandContext& context) {
   } else if (IsUnknown(context.command, args)) {
     return context.reply.Error(kNoMatchingScript);
   }
-  cluster_->RunBlock(session, context.command, args, &context.command, context.now);
+  cluster_->of_clients().Begin(session, context.command, args, &context.command, context.now);
   // What the script publishes to its own client comes behind its reply.
   if (session.subscribed() && session.replies.has_pending()) session.replies.MakeLastBarrier();
 }
@@ -151,6 +153,7 @@ void Scripts::EndCoordinated(uint64_t call, BlockRunner::Ended ended, Now now) {
 // ---- a script that takes long
 
 void Scripts::Resume(Now now) {
+  storage::Check(blocks_.paused(), "only a paused script is resumed");
   auto ended = blocks_.Resume();
   if (!ended) return;
   functions_.OnBlockEnded();
@@ -188,11 +191,15 @@ bool Scripts::IsUnknown(const Command& command, Args args) {
 }
 
 void Scripts::NameAsText(const Command& command, std::vector<std::string_view>& args) {
-  if (command.program != Program::kSha) return;
-  const Script* const script = blocks_.MakeEngine().Find(args[1]);
-  if (script == nullptr) return;
-  args[0] = (command.flags & kReadOnly) != 0 ? "eval_ro" : "eval";
-  args[1] = script->body();
+  if (const Script* const script = blocks_.MakeEngine().Find(args[1]))
+    SetText(command, script->body(), args);
+}
+
+void Scripts::SetText(const Command& command, std::string_view text,
+                      std::vector<std::string_view>& args) {
+  storage::Check(command.program == Program::kSha, "the command names its script by a hash");
+  args[0] = command.HasFlag(kReadOnly) ? "eval_ro" : "eval";
+  args[1] = text;
 }
 
 bool Scripts::OnlyReads(const Session& session, const Command& command, Args args) {

@@ -66,6 +66,8 @@ class Scripts {
   // Turns EVALSHA into EVAL, for a transaction. Otherwise the hash
   // travels. So does the hash of a script that this node does not know.
   void NameAsText(const Command& command, std::vector<std::string_view>& args);
+  static void SetText(const Command& command, std::string_view text,
+                      std::vector<std::string_view>& args);
   void On(cluster::NodeId from, const cluster::AskScript& asked, Now /*now*/) {
     Tell(from, asked.name);
   }

@@ -1,11 +1,14 @@
 #include "server/blocks/transactions.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
 #include "server/invoke/select.h"
 #include "server/peers/cluster_errors.h"
+#include "server/script/sha1.h"
+#include "server/text/text.h"
 #include "storage/check.h"
 
 namespace cartwheel::server {
@@ -71,14 +74,16 @@ void Transactions::Exec(Session& session, Now now) {
 
 void Transactions::ExecInCluster(Session& session, std::vector<QueuedCommand> queue,
                                  std::span<const WatchedKey> watched, Now now) {
+  storage::Check(cluster_ != nullptr, "the node has peers");
   Sorted sorted = Sort(session, queue);
   for (const WatchedKey& key : watched)
     sorted.block.watched.push_back({.ref = {key.database, key.key}, .state = key.state});
   if (!NeedsBlock(sorted.block, sorted.on_data, cluster_->routing()))
     return BeginOneByOne(session, std::move(queue), now);
   if (sorted.obstacle != nullptr) return session.writer().Error(NotOneBlock(*sorted.obstacle));
-  if (!BeginBlock(session, queue, sorted, now))
-    return BeginOneByOne(session, std::move(queue), now);
+  const Begun begun = BeginBlock(session, queue, sorted, now);
+  if (begun == Begun::kUsesNoKey) return BeginOneByOne(session, std::move(queue), now);
+  if (begun == Begun::kTooLong) return session.writer().Error(kTooLongTransaction);
   if (sorted.in_block.size() == queue.size()) return;
   RunningExec& exec = session.exec;
   storage::Check(!exec.is_unfinished(), "a client runs one EXEC at a time");
@@ -97,25 +102,29 @@ Transactions::Place Transactions::PlaceOf(const Session& session, const QueuedCo
   // allowed, and would run in the wrong database.
   const User& user = *session.user;
   if (user.Check(command, args, selected) || !user.DeniedOptionOf(command, args, selected).empty())
-    return user.LimitsDatabases() ? Place::kEndsBlock : Place::kAfterBlock;
+    return Place::kDenied;
   if (FindsKeys(command, args) || IsFlush(command) || command.HasTrait(kSelects) ||
       RunsOnAnyNode(command))
     return Place::kInBlock;
+  if (command.HasTrait(kLoadsScript | kFlushesScripts)) return Place::kAfterBlock;
   const bool keeps_order = command.HasFlag(kWrite | kReadOnly) || command.HasTrait(kNeedsReplica) ||
                            command.HasTrait(kAffectsLater);
   return keeps_order ? Place::kEndsBlock : Place::kAfterBlock;
 }
 
-Transactions::Sorted Transactions::Sort(const Session& session,
-                                        std::span<const QueuedCommand> queue) {
+// SCRIPT LOAD runs behind the block, so a later EVALSHA of its script travels with the text.
+Transactions::Sorted Transactions::Sort(const Session& session, std::span<QueuedCommand> queue) {
   Sorted sorted;
   sorted.block.commands.reserve(queue.size());
   sorted.in_block.reserve(queue.size());
   cluster::Database selected = session.database;
   const QueuedCommand* end = nullptr;
+  const QueuedCommand* script_flush = nullptr;
+  std::map<std::string, std::string_view> loaded;  // by SHA-1
   for (size_t i = 0; i < queue.size(); ++i) {
     const Command& command = *queue[i].command;
     std::vector<std::string_view> args = queue[i].views();
+    if (end == nullptr && command.program == Program::kSha) end = script_flush;
     const Place place =
         end != nullptr ? Place::kEndsBlock : PlaceOf(session, queue[i], args, selected);
     if (place == Place::kEndsBlock) {
@@ -123,9 +132,17 @@ Transactions::Sorted Transactions::Sort(const Session& session,
       if (IsOnData(command)) sorted.obstacle = end;
       if (end == nullptr) end = &queue[i];
     }
+    if (place == Place::kDenied) queue[i].denied_in = selected;
+    if (place == Place::kAfterBlock && command.HasTrait(kFlushesScripts)) script_flush = &queue[i];
+    if (place == Place::kAfterBlock && command.HasTrait(kLoadsScript))
+      loaded.emplace(Sha1Hex(args.back()), args.back());
     if (place != Place::kInBlock) continue;
     if (command.HasTrait(kSelects)) selected = ParseSelect(args, config_).value_or(selected);
-    scripts_.NameAsText(command, args);
+    if (command.program == Program::kSha) {
+      const auto text = loaded.find(ToLower(args[1]));
+      text == loaded.end() ? scripts_.NameAsText(command, args)
+                           : Scripts::SetText(command, text->second, args);
+    }
     sorted.block.commands.push_back(std::move(args));
     sorted.in_block.push_back(i);
     ++sorted.on_data;
@@ -133,10 +150,9 @@ Transactions::Sorted Transactions::Sort(const Session& session,
   return sorted;
 }
 
-// Sends the watched keys and the commands as one atomic block. Returns false, and sends nothing, if
-// they use no key.
-bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
-                              Sorted& sorted, Now now) {
+// Sends the watched keys and the commands as one atomic block, if that is possible.
+Transactions::Begun Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> queue,
+                                             Sorted& sorted, Now now) {
   ForwardedTransaction& transaction = sorted.block;
   const std::vector<size_t>& in_block = sorted.in_block;
   std::vector<std::string_view> keys;
@@ -158,7 +174,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
     KeyIndexesOf(command, args, key_indexes_);
     for (const size_t index : key_indexes_) keys.push_back(args[index]);
   }
-  if (keys.empty() && !uses_other_keys && !flushes) return false;
+  if (keys.empty() && !uses_other_keys && !flushes) return Begun::kUsesNoKey;
   if (keys.empty()) keys.emplace_back("");  // leads to a coordinator
   std::ranges::sort(keys);
   const auto [end, last] = std::ranges::unique(keys);
@@ -169,11 +185,7 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
   const std::string count = std::to_string(keys.size());
   size_t bytes = program.size() + kTransactionBlock.name.size() + count.size();
   for (const std::string_view key : keys) bytes += key.size();
-  if (bytes > kMaxLongReplicatedBytes) {
-    session.writer().Error(kTooLongTransaction);
-    sorted.in_block.resize(queue.size());  // so that no command runs
-    return true;
-  }
+  if (bytes > kMaxLongReplicatedBytes) return Begun::kTooLong;
   args_ = {kTransactionBlock.name, program, count};
   args_.insert(args_.end(), keys.begin(), keys.end());
   const cluster::Database database = session.database;
@@ -187,15 +199,15 @@ bool Transactions::BeginBlock(Session& session, std::span<const QueuedCommand> q
       session.database = ParseSelect(transaction.commands[i], config_).value_or(session.database);
   }
   const cluster::Database selected = std::exchange(session.database, database);
-  cluster_->RunBlock(session, flushes ? kFlushingBlock : kTransactionBlock, args_,
-                     FindCommand(kTransactionBlock.name), now);
+  cluster_->of_clients().Begin(session, flushes ? kFlushingBlock : kTransactionBlock, args_,
+                               FindCommand(kTransactionBlock.name), now);
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
   if (selected != database) call.selects = selected;
   for (size_t i = 0; i < in_block.size(); ++i)
     KeepForSlowLog(*queue[in_block[i]].command, transaction.commands[i], call);
   // The next command has to know its database.
   if (selects) cluster_->AwaitAll(session);
-  return true;
+  return Begun::kAsBlock;
 }
 
 // ---- one by one
@@ -236,7 +248,10 @@ void Transactions::RunRest(Session& session, Now now) {
     session.command_levels = queued.levels ? queued.levels : exec.levels;
     const size_t begin = replies.Begin();
     const ReplyId last_reply = replies.last_id();
+    const cluster::Database database = session.database;
+    session.database = queued.denied_in.value_or(database);
     invoker_.Call(session, *queued.command, args_, now);
+    if (queued.denied_in) session.database = database;
     if (cluster_ != nullptr && replies.last_id() == last_reply)
       replies.Fill(replies.ReserveElement(), replies.Take(begin),
                    invoker_.PositionOf(*queued.command));
@@ -246,9 +261,12 @@ void Transactions::RunRest(Session& session, Now now) {
   if (!exec.has_rest()) exec.queue = std::vector<QueuedCommand>();
 }
 
+// A command about the node, such as INFO, shows what the earlier ones have done.
 bool Transactions::MustWait(Session& session, const Command& command, Args args) {
-  return cluster_ != nullptr &&
-         (session.held_back() || cluster_->HoldIfNeeded(session, command, args));
+  if (cluster_ == nullptr) return false;
+  if (!session.held_back() && !IsOnData(command) && !session.order.is_idle())
+    cluster_->AwaitAll(session);
+  return session.held_back() || cluster_->HoldIfNeeded(session, command, args);
 }
 
 }  // namespace cartwheel::server

@@ -40,6 +40,7 @@ class Transactions {
   enum class Place : uint8_t {
     kInBlock,
     kAfterBlock,  // later commands may run before it
+    kDenied,      // the same, but in the database that is selected at its place
     kEndsBlock,   // it runs after the block, and so do all later commands
   };
   struct Sorted {
@@ -52,10 +53,11 @@ class Transactions {
 
   Place PlaceOf(const Session& session, const QueuedCommand& queued, Args args,
                 cluster::Database selected) const;
-  Sorted Sort(const Session& session, std::span<const QueuedCommand> queue);
+  Sorted Sort(const Session& session, std::span<QueuedCommand> queue);
   void ExecInCluster(Session& session, std::vector<QueuedCommand> queue,
                      std::span<const WatchedKey> watched, Now now);
-  bool BeginBlock(Session& session, std::span<const QueuedCommand> queue, Sorted& sorted, Now now);
+  enum class Begun : uint8_t { kAsBlock, kUsesNoKey, kTooLong };
+  Begun BeginBlock(Session& session, std::span<const QueuedCommand> queue, Sorted& sorted, Now now);
   void BeginOneByOne(Session& session, std::vector<QueuedCommand> queue, Now now);
   void RunRest(Session& session, Now now);
   bool MustWait(Session& session, const Command& command, Args args);

@@ -18,7 +18,8 @@ bool Batch::Suits(const Command& command, Args args, const CallOptions& options)
   const Ordering ordering = OrderingOf(command, args);
   const bool is_plain = command.HasFlag(kReadOnly) || IsPlainWrite(ordering);
   const bool is_of_region =
-      node_.ring().is_home() || (ordering < Ordering::kInHome && !options.levels.writes_in_home);
+      node_.ring().is_home() || (ordering < Ordering::kInHome && !options.levels.writes_in_home &&
+                                 !command.HasTrait(kShowsEntries));
   return is_plain && is_of_region && command.parse != nullptr && !options.is_second_attempt &&
          !command.HasTrait(kNeedsReplica) && !MayBlock(command, args) &&
          !UsesUnnamedKeys(command, args) && options.database == options_.database &&

@@ -4,71 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "cluster/base/rendezvous.h"
-#include "resp/reply_values.h"
-#include "server/calls/local_walk.h"
-#include "server/calls/repeated_keys.h"
-#include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
-namespace {
-
-// Whether the command runs at once, or on its own way, and so waits for the client's earlier calls.
-bool FollowsAllCalls(const Session& session, const Command& command, Args args) {
-  if (command.HasTrait(kRunsQueue)) {
-    return std::ranges::any_of(session.transaction.queue, [](const QueuedCommand& queued) {
-      return queued.command->HasTrait(kAfterEarlierCalls);
-    });
-  }
-  if (command.HasTrait(kAfterEarlierCalls | kWatchesKeys) || MayBlock(command, args)) return true;
-  if (command.parse != nullptr || IsBlock(command)) return false;
-  return command.HasFlag(kWrite | kReadOnly) ||
-         (session.order.has_waiting && command.HasTrait(kAffectsLater));
-}
-
-CallOptions OptionsOf(Session& session) {
-  return {.database = session.database,
-          .protocol = session.protocol,
-          .levels = session.present_levels(),
-          .writes = &session.seen.writes()};
-}
-
-ReplyPlace Reserve(Session& session, const Command* counted_as) {
-  const ReplyPlace place = session.ReserveReply();
-  session.replies.CallOf(place.reply)->command = counted_as;
-  return place;
-}
-
-// WATCH is sent as DYN.VERSION, whose reply has a digest of the state of each newly watched key.
-// This function stores these digests in the transaction, and replaces the reply with OK.
-void TakeStates(Transaction& transaction, Reply& reply) {
-  if (reply.summary.is_error()) {
-    // Without the states EXEC could not detect a change, so it must fail. WATCH returns the error.
-    transaction.watched_key_changed = true;
-    return;
-  }
-  resp::ReplyValues states(reply.bytes);
-  for (WatchedKey& key : transaction.watched) {
-    if (key.state.empty()) key.state = states.TakeText();
-  }
-  reply = OkReply();
-}
-
-// Takes the reply to a transaction's block, behind which commands about the node wait. They run
-// only if the block has, and the client then gets all replies together.
-void TakeReplyOfBlock(RunningExec& exec, Reply& reply) {
-  if (reply.summary.status != Status::kDone) {
-    exec.queue.clear();
-    exec.block = kNoReply;
-    return;
-  }
-  resp::ReplyValues elements(std::string_view(reply.bytes).substr(reply.bytes.find('\n') + 1));
-  for (const size_t index : exec.in_block) exec.queue[index].reply = elements.TakeNested();
-  reply.bytes.clear();
-}
-
-}  // namespace
 
 ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replica& replica,
                            Executor& executor, Clients& clients, Telemetry& telemetry,
@@ -78,50 +16,20 @@ ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replic
       replica_(replica),
       clients_(clients),
       telemetry_(telemetry),
-      random_state_(seed),
       coordinator_(driver_.node(), replica, executor, config, results_),
       router_(config, driver_, replica, coordinator_, results_),
-      fan_out_(driver_.node(), config, executor, router_, results_) {}
+      fan_out_(driver_.node(), config, executor, router_, results_),
+      keyspace_(member, replica, clients, fan_out_, seed) {}
 
-// ---- the order of one client's calls
+// ---- a change of the tag rules
 
-bool ClusterCalls::HoldIfNeeded(Session& session, const Command& command, Args args) {
-  if (holds_until_us_ != INT64_MAX && NeedsPausedKey(session, command, args)) {
-    clients_.Hold(session, Postponed{});
-    return true;
-  }
-  if (session.replies.awaited() == 0) return false;
-  // While the reply queue has a barrier, the client's push messages wait behind that barrier. A
-  // slow reply between these pushes would delay the later ones. So the command waits, unless it is
-  // one that a subscriber may send.
-  const bool is_barred = session.replies.has_barrier() && !command.HasTrait(kWhileSubscribed);
-  if (!is_barred && !FollowsAllCalls(session, command, args)) return false;
-  AwaitAll(session);
-  return true;
-}
-
-bool ClusterCalls::NeedsPausedKey(const Session& session, const Command& command, Args args) {
-  if (!command.HasTrait(kRunsQueue)) return !stored_.Of(command, args, session.database);
-  const auto is_paused = [&](const WatchedKey& watched) {
-    return member_.tagging().IsPaused({session.database, watched.key});
-  };
-  return std::ranges::any_of(session.transaction.watched, is_paused) ||
-         std::ranges::any_of(session.transaction.queue, [&](const QueuedCommand& queued) {
-           return NeedsPausedKey(session, *queued.command, queued.views());
-         });
-}
-
-// Commands wait for each step of a batch so long that another member can take it over.
 void ClusterCalls::FollowTagging(Now now) {
-  const cluster::Tagging& tagging = member_.tagging();
+  const bool has_pause = member_.tagging().has_pause();
   const int64_t step_us = driver_.LongestRetaggingStep();
-  tagging_epoch_ = tagging.epoch;
-  holds_until_us_ = tagging.has_pause() ? now.monotonic_us + 3 * step_us : INT64_MAX;
-  router_.attempts().SetPatience(tagging.has_pause() ? holds_until_us_
-                                                     : now.monotonic_us + step_us);
-  pipelines_.AwaitPausedKeys(tagging.has_pause() ? holds_until_us_ : 0);
-  clients_.WakeAt(now.monotonic_us);
-  blocking_.waits().Follow(tagging);
+  paused_.Follow(step_us, now.monotonic_us);
+  router_.attempts().SetPatience(has_pause ? paused_.until_us() : now.monotonic_us + step_us);
+  pipelines_.AwaitPausedKeys(has_pause ? paused_.until_us() : 0);
+  blocking_.waits().Follow(member_.tagging());
 }
 
 ClusterCalls::Mark ClusterCalls::MarkCalls() const {
@@ -136,154 +44,7 @@ bool ClusterCalls::HaveRun(const Mark& mark) const {
          !fan_out_.has_walks() && !validated_.HasAnyBefore(mark.kept);
 }
 
-void ClusterCalls::AwaitAll(Session& session, ReplyId blocking) {
-  clients_.Hold(session, AwaitsCalls{blocking});
-}
-
-// ---- beginning a call
-
-void ClusterCalls::Run(Session& session, const Command& command, Args args, Now now) {
-  Begin(session, command, args, &command, now);
-}
-
-void ClusterCalls::RunBlock(Session& session, const Command& block, Args args,
-                            const Command* counted_as, Now now) {
-  Begin(session, block, args, counted_as, now);
-}
-
-void ClusterCalls::Begin(Session& session, const Command& command, Args args,
-                         const Command* counted_as, Now now) {
-  const std::optional<Args> stored = stored_.Of(command, args, session.database);
-  if (!stored) return results_.push_back({Reserve(session, counted_as), ErrorReply(kKeysPaused)});
-  args = *stored;
-  const cluster::Time time = driver_.TimeOf(now);
-  CallOptions options = OptionsOf(session);
-  options.session = &session.seen;
-  if (IsBlock(command) && !session.user->MayDoAll()) options.user = session.user->name();
-  const size_t begin = session.replies.Begin();
-  if (command.HasFlag(kReadOnly) && pipelines_.MayReadHere(session, command, args) &&
-      router_.ReadLocally(command, args, options, time, session.writer(), local_read_)) {
-    if (!local_read_.shown.empty()) DelayReply(session, begin, counted_as, time);
-    return;
-  }
-  const ReplyPlace place = Reserve(session, counted_as);
-  if (MayBlock(command, args) && !session.exec.is_running) {
-    blocking_.waits().Begin(place, command, args, options, routing(), time);
-    return AwaitAll(session, place.reply);
-  }
-  PendingCall& call = *session.replies.CallOf(place.reply);
-  std::vector<std::string_view> each_key_once;
-  if (command.gather == Gather::kElements) {
-    call.places = WithoutRepeatedKeys(args, ArgsBehindKeys(command, args), each_key_once);
-    if (!each_key_once.empty()) args = each_key_once;
-  }
-  if (!pipelines_.Begin(session, place, command, args, std::move(options), time) ||
-      session.replies.awaited() >= PipelineOrder::kMostCalls)
-    AwaitAll(session);
-}
-
-// Takes the reply of a local read that waits for an entry back out of the client's output.
-void ClusterCalls::DelayReply(Session& session, size_t begin, const Command* counted_as,
-                              cluster::Time now) {
-  Reply reply{session.replies.Take(begin), local_read_.summary};
-  reply.uncommitted = member_.HasUncommitted();
-  const ReplyPlace place = pipelines_.AddDelayedRead(session, Reserve(session, counted_as),
-                                                     local_read_.partition, reply.bytes.size());
-  coordinator_.unreleased_reads().Delay({place, std::move(reply)}, local_read_.shown, now);
-  if (session.replies.awaited() >= PipelineOrder::kMostCalls) AwaitAll(session);
-}
-
-void ClusterCalls::Walk(Session& session, const Command& command, KeyspaceRequest request,
-                        Now now) {
-  if (member_.tagging().has_pause()) return session.writer().Error(kKeysPaused.text);
-  // The spanning block deletes the keys itself.
-  if (session.view != nullptr && request.Flushes()) return session.writer().Ok();
-  request.SetBatches(member_.tagging().batches);
-  const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
-                         request.kind == WalkKind::kKeys;
-  const bool is_surveyed =
-      request.kind == WalkKind::kDbSize && session.survey == Survey::kKnowsNodes;
-  const bool is_of_share = is_surveyed || (is_summed && member_.AddsUp(session));
-  if (session.view != nullptr ||
-      (!request.Flushes() && !is_of_share && MayListLocally(session, now))) {
-    const KeyspaceWalk walk(request, session.database, session.protocol,
-                            cluster::NextRandom(random_state_));
-    return session.writer().Raw(
-        WalkHere(walk, replica_, session.view, /*in_cluster=*/true, now).bytes);
-  }
-  if (request.Flushes()) VoidCaches();
-  if (is_of_share) request.share.emplace(member_.MapFor(session));
-  fan_out_.BeginWalk(Reserve(session, &command), request, OptionsOf(session),
-                     cluster::NextRandom(random_state_), driver_.TimeOf(now));
-  AwaitAll(session);
-}
-
-void ClusterCalls::CountKeys(Session& session, const Command& command, size_t databases,
-                             FanOut::Combiner combiner, Now now) {
-  CallOptions options = OptionsOf(session);
-  options.levels.r = 1;
-  options.levels.pr = 0;
-  fan_out_.CountKeys(Reserve(session, &command), databases, options, std::move(combiner),
-                     driver_.TimeOf(now));
-  AwaitAll(session);
-}
-
-// Whether this replica alone may say which keys exist. As a local read, it then has every
-// acknowledged write. It must also have the client's own writes, in case its lease is being
-// revoked. A follower lists a deleted large collection until its sweep ends.
-bool ClusterCalls::MayListLocally(Session& session, Now now) {
-  const auto is_here = [this](const cluster::WriteRange& range) {
-    return replica_.vnodes().HasReceived(range.partition, {range.actor, range.last});
-  };
-  return session.replies.awaited() == 0 && routing().IsOneTeam() && replica_.open_keys().empty() &&
-         !replica_.pages().has_sweeps() &&
-         driver_.node().leases().AllowsAll(session.present_levels(), now.monotonic_us) &&
-         session.seen.writes().AreAll(is_here);
-}
-
-// Tells the tracking clients of this node and of its healthy peers to drop their whole caches.
-// FLUSHDB and FLUSHALL delete key by key, so these clients would otherwise get one invalidation for
-// each key. A key that a client reads again before its deletion is tracked again.
-void ClusterCalls::VoidCaches() {
-  clients_.tracking().VoidAll();
-  cluster::Peers& peers = driver_.node().peers();
-  for (const cluster::NodeId peer : peers.Healthy()) peers.SendAnyway(peer, cluster::KeysChanged{});
-}
-
-// Asks the owners for each key's current state, which EXEC will compare to detect a change.
-void ClusterCalls::Watch(Session& session, const Command& command, Args keys, Now now) {
-  std::vector<std::string_view> args = {"dyn.version"};
-  for (const std::string_view key : keys) {
-    if (clients_.watches().Watch(session, {.database = session.database, .key = std::string(key)}))
-      args.push_back(key);
-  }
-  if (args.size() == 1) return session.writer().Ok();
-  const std::optional<Args> stored = stored_.Of(*FindCommand(args[0]), args, session.database);
-  if (!stored) return results_.push_back({Reserve(session, &command), ErrorReply(kKeysPaused)});
-  if (args.size() == 2 && WatchLocally(session, *stored, now)) return;
-  const CallOptions options{.database = session.database, .levels = session.present_levels()};
-  fan_out_.Scatter(Reserve(session, &command), *FindCommand(args[0]), *stored, options,
-                   driver_.TimeOf(now));
-  AwaitAll(session);
-}
-
-// Reads the state of one key under the lease. Returns false if the owners have to be asked.
-bool ClusterCalls::WatchLocally(Session& session, Args args, Now now) {
-  CallOptions options = OptionsOf(session);
-  options.session = &session.seen;
-  Reply state;
-  resp::ReplyWriter writer(state.bytes, session.protocol);
-  writer.Array(1);
-  const size_t head = state.bytes.size();
-  if (session.replies.awaited() > 0 ||
-      !router_.ReadLocally(*FindCommand(args[0]), args, options, driver_.TimeOf(now), writer,
-                           local_read_) ||
-      !ErrorTextOf(std::string_view(state.bytes).substr(head)).empty())
-    return false;
-  TakeStates(session.transaction, state);
-  session.writer().Ok();
-  return true;
-}
+// ---- WAIT and its like
 
 // In a transaction, or after the client's input has ended, WAIT and WAITAOF must not block. They
 // then ask the owners only once, and reply with the count that they find.
@@ -375,10 +136,7 @@ void ClusterCalls::OnLongFrame(cluster::NodeId peer, int64_t length_us, Now now)
 void ClusterCalls::Tick(Now now) {
   if (now.monotonic_us < NextDeadline()) return;
   const cluster::Time time = driver_.TimeOf(now);
-  if (now.monotonic_us >= holds_until_us_) {
-    holds_until_us_ = INT64_MAX;
-    clients_.WakeAt(now.monotonic_us);
-  }
+  paused_.OnTime(now.monotonic_us);
   router_.OnTime(time);
   blocking_.OnTime(time);
   forwarded_.OnTime(time);
@@ -388,7 +146,7 @@ int64_t ClusterCalls::NextDeadline() const {
   if (!results_.empty() || coordinator_.has_runs()) return 0;
   return std::min({pipelines_.NextDeadline(), router_.NextDeadline(), blocking_.NextDeadline(),
                    forwarded_.NextDeadline(), coordinator_.NextDeadline(),
-                   coordinator_.dirty_reads().NextDeadline(), holds_until_us_});
+                   coordinator_.dirty_reads().NextDeadline(), paused_.until_us()});
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {
@@ -397,7 +155,7 @@ void ClusterCalls::Committed(bool committed, Now now) {
     results_.shrink_to_fit();
     delivered_.shrink_to_fit();
   }
-  if (tagging_epoch_ != member_.tagging().epoch) FollowTagging(now);
+  if (paused_.has_new_step()) FollowTagging(now);
   coordinator_.OnCommit(committed);
   forwarded_.Committed(committed);
   const cluster::Time time = driver_.TimeOf(now);
@@ -527,7 +285,7 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
   if (const auto* const place = std::get_if<ReplyPlace>(&result.origin)) {
     Session* const session = clients_.Find(place->session);
     pipelines_.End(session, *place, result.reply);
-    if (session != nullptr) Give(*session, place->reply, std::move(result.reply), now);
+    if (session != nullptr) delivery_.Give(*session, place->reply, std::move(result.reply), now);
   } else if (const auto* const of_read = std::get_if<ForValidation>(&result.origin)) {
     validated_.On(*of_read, std::move(result.reply), time);
   } else if (const auto* const batch = std::get_if<ForBatch>(&result.origin)) {
@@ -549,53 +307,7 @@ void ClusterCalls::Deliver(CallResult& result, Now now, cluster::Time time) {
 
 void ClusterCalls::LiftBarrier(ReplyPlace barrier, Now now) {
   if (Session* const session = clients_.Find(barrier.session))
-    Give(*session, barrier.reply, {}, now);
-}
-
-void ClusterCalls::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
-  ReplyQueue& replies = session.replies;
-  PendingCall* const call = replies.CallOf(id);
-  if (call == nullptr) return;
-  const auto* const wait = std::get_if<AwaitsCalls>(&session.wait);
-  const bool has_blocked = wait != nullptr && wait->blocking == id;
-  // The time for which the command was blocked does not count as its duration.
-  if (has_blocked) call->began_us = telemetry_.lap_us();
-  const auto rests_on =
-      reply.uncommitted ? Position::RestsOn::kChanges : Position::RestsOn::kStoredData;
-  // A stand-in has coordinated it.
-  if (reply.summary.status == Status::kSpans) reply = ErrorReply(kLargeNeedsMajorities);
-  if (!call->places.empty() && !reply.summary.is_error())
-    reply = WithRepeatedValues(reply.bytes, call->places, session.protocol);
-  if (replies.IsElement(id) && !session.exec.reply_size.Admit(reply.bytes.size()))
-    reply = ErrorReply(ExecReplySize::kLeftOut);
-  if (reply.summary.is_error()) telemetry_.statistics().CountError(ErrorTextOf(reply.bytes));
-  telemetry_.NoteReply(session, *call, now, reply.summary.is_error());
-  if (call->selects && reply.summary.status == Status::kDone) session.database = *call->selects;
-  if (call->command != nullptr && call->command->HasTrait(kWatchesKeys))
-    TakeStates(session.transaction, reply);
-  if (id == session.exec.block) TakeReplyOfBlock(session.exec, reply);
-  // `call->command` is nullptr for WAIT, which never finds an item.
-  const bool found_item = call->command != nullptr && reply.summary.status == Status::kDone;
-  const Command* const served = has_blocked && found_item ? call->command : nullptr;
-  replies.Fill(id, std::move(reply.bytes), clients_.PositionOf(rests_on));
-  clients_.Send(session);
-  if (has_blocked) EndBlocking(session, found_item);
-  if (served != nullptr) clients_.tracking().NoteServed(session, *served);
-  if (replies.awaited() > 0) return;
-  if (session.Is<AwaitsCalls>()) {
-    clients_.Hold(session, Resumes{});
-    clients_.WakeAt(now.monotonic_us);
-  } else if (session.input_ended && !session.held_back()) {
-    clients_.Close(session, "", true);
-  }
-}
-
-// Called when a blocking command has its reply. If the command found no item and the client's input
-// has ended, closes the session and drops the requests after the command, as Redis does.
-void ClusterCalls::EndBlocking(Session& session, bool found_item) {
-  AwaitAll(session);
-  if (session.input_ended && !found_item)
-    clients_.Close(session, "disconnected while its request waited", true);
+    delivery_.Give(*session, barrier.reply, {}, now);
 }
 
 }  // namespace cartwheel::server

@@ -2,8 +2,8 @@
 // nodes, so it reserves a place for its reply.
 //
 // The members of this class do the work. Pipelines begins a client's calls in their order, and the
-// Router takes each to its Coordinator. ValidatedReads, FanOut, Blocking, CopyChecks, Expiries and
-// ForwardedCalls handle special kinds of calls. This class hands them the inputs of the turn, and
+// Router takes each to its Coordinator. The other members
+// handle special kinds of calls. This class hands them the inputs of the turn, and
 // takes each of their results to where the call came from (origin.h).
 #pragma once
 
@@ -15,12 +15,17 @@
 #include "cluster/replica/replica.h"
 #include "server/calls/blocking.h"
 #include "server/calls/calls.h"
+#include "server/calls/client_calls.h"
 #include "server/calls/copy_checks.h"
 #include "server/calls/expiries.h"
 #include "server/calls/fan_out.h"
 #include "server/calls/forwarded_calls.h"
+#include "server/calls/keyspace_calls.h"
+#include "server/calls/paused_keys.h"
 #include "server/calls/pipelines.h"
+#include "server/calls/reply_delivery.h"
 #include "server/calls/validated_reads.h"
+#include "server/calls/watch_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
 #include "server/peers/member.h"
@@ -33,10 +38,19 @@ class ClusterCalls final : public Calls {
   ClusterCalls(const Config& config, Member& member, cluster::Replica& replica, Executor& executor,
                Clients& clients, Telemetry& telemetry, uint64_t seed);
 
-  bool HoldIfNeeded(Session& session, const Command& command, Args args) override;
-  void Run(Session& session, const Command& command, Args args, Now now) override;
-  void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override;
-  void Watch(Session& session, const Command& command, Args keys, Now now) override;
+  bool HoldIfNeeded(Session& session, const Command& command, Args args) override {
+    return paused_.HoldIfNeeded(session, command, args) ||
+           of_clients_.HoldIfNeeded(session, command, args);
+  }
+  void Run(Session& session, const Command& command, Args args, Now now) override {
+    of_clients_.Begin(session, command, args, &command, now);
+  }
+  void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now) override {
+    keyspace_.Walk(session, command, std::move(request), now);
+  }
+  void Watch(Session& session, const Command& command, Args keys, Now now) override {
+    watches_.Watch(session, command, keys, driver_.TimeOf(now));
+  }
   void AwaitCopies(Session& session, size_t replicas, int64_t until_us, Now now) override;
 
   void AwaitDisks(Session& session, bool needs_one, size_t replicas, int64_t until_us,
@@ -55,19 +69,15 @@ class ClusterCalls final : public Calls {
     expiries_.Delete(expired, driver_.TimeOf(now));
   }
 
-  // Sends an atomic block to the coordinator of its keys. The statistics count the block as a call
-  // of the command `counted_as`, or not at all if `counted_as` is nullptr.
-  void RunBlock(Session& session, const Command& block, Args args, const Command* counted_as,
-                Now now);
-  // Answers `command` with what `combiner` makes of the DBSIZE of each database. It waits no longer
-  // than `dyn-rpc-timeout` for a silent node.
-  void CountKeys(Session& session, const Command& command, size_t databases,
-                 FanOut::Combiner combiner, Now now);
+  ClientCalls& of_clients() { return of_clients_; }
+  KeyspaceCalls& keyspace() { return keyspace_; }
   // Runs CLUSTER VERIFY.
   void Verify(Session& session, bool with_keys, Now now);
   // Delays the session's next request until all its calls are answered. If one of these calls may
   // block, such as BLPOP or WAIT, `blocking` is the id of that call's reserved reply.
-  void AwaitAll(Session& session, ReplyId blocking = kNoReply);
+  void AwaitAll(Session& session, ReplyId blocking = kNoReply) {
+    clients_.Hold(session, AwaitsCalls{blocking});
+  }
   // Lets the calls go on that wait behind those which have just run here. Returns false if none
   // has.
   bool TakeRuns();
@@ -129,46 +139,39 @@ class ClusterCalls final : public Calls {
 
  private:
   void BeginWait(Session& session, cluster::CopiesWait::Terms terms, Now now);
-  void Begin(Session& session, const Command& command, Args args, const Command* counted_as,
-             Now now);
-  void DelayReply(Session& session, size_t begin, const Command* counted_as, cluster::Time now);
-  bool NeedsPausedKey(const Session& session, const Command& command, Args args);
   void FollowTagging(Now now);
-  void VoidCaches();
   bool EndWait(SessionId session, std::string_view error);
   bool TakeRelays(cluster::Time now);
   bool TakeFromRouter(cluster::Time now);
   bool TakeEvents(cluster::Time now);
   bool TakeResults(Now now, cluster::Time time);
   void Deliver(CallResult& result, Now now, cluster::Time time);
-  bool WatchLocally(Session& session, Args args, Now now);
-  bool MayListLocally(Session& session, Now now);
-  void Give(Session& session, ReplyId id, Reply&& reply, Now now);
-  void EndBlocking(Session& session, bool found_item);
 
   Member& member_;
   NodeDriver& driver_;
   cluster::Replica& replica_;
   Clients& clients_;
   Telemetry& telemetry_;
-  uint64_t random_state_;
   CallResults results_;
   CallResults step_results_;
   Coordinator coordinator_;
   Router router_;
   ForwardedCalls forwarded_{driver_, router_, coordinator_, results_};
   FanOut fan_out_;
+  KeyspaceCalls keyspace_;
+  WatchCalls watches_{clients_, router_, fan_out_, results_};
+  PausedKeys paused_{member_.tagging(), clients_};
+  ReplyDelivery delivery_{clients_, telemetry_};
   ValidatedReads validated_{driver_.node(), router_, results_};
   Pipelines pipelines_{driver_.node(), clients_, router_, results_};
   Expiries expiries_{member_, replica_, router_};
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
+  ClientCalls of_clients_{{member_, clients_, router_, pipelines_, blocking_.waits(),
+                           coordinator_.unreleased_reads(), results_}};
   CopyChecks checks_{driver_.node(), results_};
   StoredArgs stored_{member_.tagging()};
-  uint64_t tagging_epoch_ = 0;
-  int64_t holds_until_us_ = INT64_MAX;  // set while commands wait for paused keys
   size_t results_of_turn_ = 0;
   cluster::Slack slack_;   // says when to shrink the buffers of results_ and delivered_
-  LocalRead local_read_;   // scratch, reused
   CallResults delivered_;  // scratch, reused
 };
 

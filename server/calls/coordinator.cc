@@ -38,9 +38,13 @@ CallStage SpareBlindWrite(CoordinatedCall& call, CallStage after_read) {
 
 Coordinator::Coordinator(cluster::Node& node, cluster::Replica& store, Executor& executor,
                          const Config& config, CallResults& results)
-    : node_(node), store_(store), executor_(executor), config_(config), results_(results) {}
+    : node_(node), store_(store), executor_(executor), config_(config), results_(results) {
+  node_.SetHeldKeys([this](const cluster::KeyRef& ref) { return holds_.held().contains(ref); });
+}
 
-Coordinator::~Coordinator() = default;
+Coordinator::~Coordinator() {
+  node_.SetHeldKeys(nullptr);
+}
 
 // ---- beginning
 
@@ -135,6 +139,9 @@ CallStage Coordinator::Start(CoordinatedCall& call, cluster::Time now) {
   if (terms_.HasKeysOfOtherTeams(call)) return call.Fail(ErrorReply(kNoDecider));
   if (IsSecondAttempt(call))
     return call.has_fenced_first_attempt ? CallStage::kRead : CallStage::kIsRelayed;
+  if (call.only_reads() &&
+      freshness_.MayShowGap(*call.command, call.request.keys, call.options.levels))
+    return terms_.ReadInHome(call);
   if (call.only_reads()) {
     if (const auto next = reads_.ReadCallLocally(call, now)) return *next;
     call.relay_to = cluster::kNoNode;
@@ -238,6 +245,7 @@ int64_t Coordinator::NextDeadline() const {
 }
 
 bool Coordinator::Resume(cluster::Time now) {
+  if (holds_.TakeHasReleased()) node_.OfferHeldCopies(now);
   if (unreleased_.Work(now)) return true;
   if (calls_.all().empty()) return false;
   const std::vector<CallId> after_leases = reads_.TakeAfterLeases(now);

@@ -2,10 +2,13 @@
 
 #include <variant>
 
+#include "storage/check.h"
+
 namespace cartwheel::server {
 
 uint64_t DecisionAttempts::Add(const Origin& client, const Command& command, Args args,
                                const CallOptions& options, int64_t until_us) {
+  storage::Check(!std::holds_alternative<ForDecision>(client), "a call is kept once");
   Decision& decision = decisions_[next_id_];
   decision.client = client;
   decision.command = &command;

@@ -7,10 +7,12 @@
 
 #include "server/calls/gather.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 
 bool FanOut::Parts::Take(size_t part, Reply reply) {
+  storage::Check(missing > 0 && part < replies.size(), "each part is answered once");
   uncommitted |= reply.uncommitted;
   replies[part] = std::move(reply);
   return --missing == 0;
@@ -24,6 +26,7 @@ void FanOut::Forget(const cluster::SessionContext& session) {
 
 void FanOut::Scatter(const Origin& origin, const Command& command, Args args,
                      const CallOptions& options, cluster::Time now) {
+  storage::Check(command.gather != Gather::kNever, "the command can be split");
   const bool is_relayed = std::holds_alternative<ForRelay>(origin);
   const bool by_team = is_relayed || !command.HasFlag(kReadOnly);
   const Ordering ordering = OrderingOf(command, args);
@@ -78,6 +81,7 @@ void FanOut::BeginWalk(const Origin& origin, const KeyspaceRequest& request,
 
 void FanOut::CountKeys(ReplyPlace place, size_t databases, CallOptions options, Combiner combiner,
                        cluster::Time now) {
+  storage::Check(databases > 0 && databases <= cluster::kMaxDatabases, "there are such databases");
   const uint64_t id = next_id_++;
   gatherers_[id] = {place, std::move(combiner), {std::vector<Reply>(databases), databases}};
   for (size_t i = 0; i < databases; ++i) {

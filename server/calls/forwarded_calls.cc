@@ -6,6 +6,7 @@
 #include "cluster/wire/message_codec.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 namespace {
@@ -101,6 +102,7 @@ int64_t ForwardedCalls::NextDeadline() const {
 
 void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message,
                            ForwardedLines::Turn turn, cluster::Time now) {
+  storage::Check(turn.start != ForwardedLines::Start::kWaits, "a call that waits does not begin");
   const Args args(message.arguments.data(), message.arguments.size());
   const Command* const command = FindForwarded(args);
   ForPeer peer{from, message.sequence, now.monotonic_us, 0,

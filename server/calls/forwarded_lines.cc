@@ -47,6 +47,7 @@ std::optional<ForwardedLines::Due> ForwardedLines::TakeDue() {
 }
 
 void ForwardedLines::NoteWaits(const ForPeer& call) {
+  storage::Check(call.line != 0, "the call is in a line");
   lines_.at({call.gateway, call.line}).waits = call.sequence;
 }
 

@@ -7,6 +7,7 @@
 #include "server/calls/remembered_replies.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -39,6 +40,7 @@ Forwarder::Forwarder(cluster::Node& node, cluster::Replica& store,
 void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command& command, Args args,
                         const CallOptions& options, int64_t now_us,
                         const cluster::SeenOfKeys* seen) {
+  storage::Check(to != node_.self() && to != cluster::kNoNode, "a call is forwarded to a peer");
   Tracked tracked{.call = MakeCall(to, origin, command, args, options),
                   .number = next_number_++,
                   .began_us = now_us};
@@ -227,6 +229,8 @@ std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::Fo
 }
 
 void Forwarder::SendAgain(Tracked tracked, int64_t now_us) {
+  storage::Check(tracked.call.options.place.before == 0,
+                 "only the first call of a line goes again by itself");
   // The command may have come too late because this node's estimate of the coordinator's clock is
   // out of date. Nudge sends a Ping, whose answer renews the estimate.
   node_.peers().Nudge(tracked.call.to, now_us);

@@ -36,6 +36,14 @@ bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
          (options.session == nullptr || HasReceived(options.session->Find(ref), partition));
 }
 
+bool Freshness::IsIncomplete(std::span<const cluster::KeyRef> keys,
+                             const cluster::Levels& levels) const {
+  return !levels.decides_locally && !levels.reads_any_owner() &&
+         std::ranges::any_of(keys, [this](const cluster::KeyRef& ref) {
+           return node_.regions().IsIncomplete(cluster::PartitionOfKey(ref.key));
+         });
+}
+
 // The holder may read its own open entries under its lease, as the reply waits for their release.
 bool Freshness::MayShowOpen(const cluster::KeyRef& ref, cluster::Partition partition,
                             cluster::Time now) {

@@ -51,8 +51,14 @@ class Freshness {
   // Whether an atomic block may use a key that it has not declared without a read. The caller has
   // to check that the block still has its term.
   bool MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref, cluster::Time now);
+  // Whether the read has to run in the home, because this region may lack entries of its stream.
+  bool MayShowGap(const Command& command, std::span<const cluster::KeyRef> keys,
+                  const cluster::Levels& levels) const {
+    return command.HasTrait(kShowsEntries) && IsIncomplete(keys, levels);
+  }
 
  private:
+  bool IsIncomplete(std::span<const cluster::KeyRef> keys, const cluster::Levels& levels) const;
   bool MayShowOpen(const cluster::KeyRef& ref, cluster::Partition partition, cluster::Time now);
 
   cluster::Node& node_;

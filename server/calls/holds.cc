@@ -7,6 +7,7 @@
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "server/text/text.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -179,6 +180,7 @@ bool Holds::HasWaited(CoordinatedCall& call, int64_t deadlines, cluster::Time no
 }
 
 CallStage Holds::Await(const cluster::KeyRef& ref, BlockAge age, CallId call) {
+  storage::Check(MeetsBlock(ref), "a call waits only for a hold or an intent");
   waiting_[StoredKey(ref.database, ref.key)].emplace(age, call);
   return CallStage::kAwaitsBlock;
 }

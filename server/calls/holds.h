@@ -71,6 +71,8 @@ class Holds {
 
   // Removes and returns the calls that have to start again, the oldest of each key first.
   std::vector<CallId> TakeDue(cluster::Time now);
+  // Whether a hold has ended since the last call.
+  bool TakeHasReleased() { return std::exchange(told_releases_, releases_) != releases_; }
   int64_t NextDeadline() const { return polling_.empty() ? INT64_MAX : polling_.front().first; }
 
  private:
@@ -98,6 +100,7 @@ class Holds {
   bool holds_all_ = false;
   std::vector<CallId> awaiting_moment_;
   uint64_t releases_ = 0;
+  uint64_t told_releases_ = 0;
   uint64_t looked_at_ = 0;  // `releases_` plus BlockRecords::changes, at the last TakeDue
 };
 

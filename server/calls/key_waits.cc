@@ -7,6 +7,7 @@
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -88,6 +89,7 @@ std::expected<OperationRequest, std::string> KeyWaits::Parse(Wait& wait, Args ar
 }
 
 void KeyWaits::TakeLastIds(Waits::iterator wait, Reply reply) {
+  storage::Check(ReadsAllKeys(*wait->second.command), "only a reader of streams asks for last ids");
   if (reply.summary.status != Status::kDone) return Finish(wait, std::move(reply));
   std::vector<std::string>& args = wait->second.args;
   PinLastIds(reply.bytes, wait->second.keys.size(), args);
@@ -137,6 +139,7 @@ void KeyWaits::Tried(WaitId id, Reply reply) {
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
   Wait& wait = found->second;
+  storage::Check(!wait.to_try.empty(), "an attempt is under way");
   const Attempt attempt = wait.to_try.front();
   wait.to_try.pop_front();
   if (attempt.key == kLastIdsOfAll) return TakeLastIds(found, std::move(reply));

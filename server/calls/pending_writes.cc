@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/record/block_record.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 
@@ -17,6 +18,8 @@ PendingWrites::Call& PendingWrites::Add(const CallOptions& options) {
 
 void PendingWrites::AddWrite(Call& call, cluster::RequestId id, const cluster::KeyRef& ref,
                              cluster::Partition partition, cluster::Effect& effect) {
+  storage::Check(call.writes.empty() || call.writes.back().id < id,
+                 "the writes of a call are sorted");
   call.id = id;
   ++call.waiting;
   Write& write = call.writes.emplace_back();
@@ -39,6 +42,7 @@ PendingWrites::Call* PendingWrites::On(const cluster::WriteDone& done) {
   if (call == nullptr) return nullptr;
   const auto write = std::ranges::lower_bound(call->writes, done.id, {}, &Write::id);
   if (write->id != done.id) return nullptr;
+  storage::Check(call->waiting > 0, "a write has one outcome");
   // Notes the write's dots for a later WAIT. An uncertain write counts too, because this node has
   // stored it and its copies are on their way.
   for (const cluster::WriteRange& range : write->dots) {

@@ -64,6 +64,7 @@ ReplyPlace Pipelines::AddDelayedRead(Session& session, ReplyPlace place,
 
 bool Pipelines::Begin(Session& session, ReplyPlace place, const Command& command, Args args,
                       CallOptions options, cluster::Time now) {
+  storage::Check(place.line == kNoLine, "a call joins its line when it begins");
   PipelineOrder& order = session.order;
   if (!order.has_waiting && TryToBegin(order, place, command, args, options, now)) return true;
   Keep(order, {place, &command, KeptCommand(args), std::move(options)});
@@ -81,9 +82,9 @@ Pipelines::Planned Pipelines::Plan(const PipelineOrder& order, const Command& co
                     : command.HasTrait(kLongReply) ? Kind::kLongRead
                                                    : Kind::kRead;
   if (!plan.may_have_line()) return {plan, {.node = plan.node, .kind = kind}};
-  const std::string_view key = key_indexes_.empty() ? "" : args[key_indexes_[0]];
-  if (key_indexes_.empty() && !node_.routing().IsOneTeam()) return {plan, {.node = plan.node}};
-  return {plan, {cluster::PartitionOfKey(key), plan.node, kind}};
+  if (node_.routing().IsOneTeam()) return {plan, {cluster::Partition{0}, plan.node, kind}};
+  if (key_indexes_.empty()) return {plan, {.node = plan.node}};
+  return {plan, {cluster::PartitionOfKey(args[key_indexes_[0]]), plan.node, kind}};
 }
 
 // Returns false if the call has to wait.
@@ -100,6 +101,7 @@ bool Pipelines::TryToBegin(PipelineOrder& order, ReplyPlace place, const Command
   place.line = start.line;
   plan.node = start.node;
   if (start.how == How::kCrosses) {
+    storage::Check(is_here && call.partition.has_value(), "only the holder ties two teams");
     node_.teams().OrderReleases(start.partition_before, *call.partition);
     options.follows_in = node_.teams().HeldTerm(*call.partition);
     options.needs_entry = true;
@@ -130,6 +132,8 @@ void Pipelines::Keep(PipelineOrder& order, Waiting call) {
 PipelineOrder* Pipelines::OrderOf(SessionId session) {
   if (Session* const found = clients_.Find(session)) return &found->order;
   const auto gone = pipelines_.find(session);
+  storage::Check(gone == pipelines_.end() || gone->second.of_gone_client.has_value(),
+                 "the order of a client that has gone is kept");
   return gone == pipelines_.end() ? nullptr : &*gone->second.of_gone_client;
 }
 
@@ -178,6 +182,7 @@ bool Pipelines::SetAside(uint64_t decision, const Reply& refusal) {
 void Pipelines::SetAside(Forwarder::Lost lost, cluster::Time now) {
   Forwarder::Call& call = lost.call;
   const ReplyPlace place = std::get<ReplyPlace>(call.origin);
+  storage::Check(place.line != kNoLine, "the call comes back from its line");
   PipelineOrder& order = *OrderOf(place.session);
   std::optional<Reply> failure = IfMayHaveRun(lost.reply);
   order.Close();
@@ -192,6 +197,8 @@ void Pipelines::SetAside(PipelineOrder& order, Waiting call) {
   order.Narrow();
   call.options.LeaveLine();
   Pipeline& pipeline = pipelines_[call.place.session];
+  storage::Check(pipeline.in_batch == 0 || IsPlanted(Mutation::kBatchOvertakes),
+                 "no other call is under way beside a batch");
   pipeline.has_set_aside = true;
   pipeline.singly = 0;
   Keep(order, std::move(call));
@@ -279,6 +286,9 @@ bool Pipelines::BeginFirst(Pipeline& pipeline, PipelineOrder& order, cluster::Ti
 }
 
 void Pipelines::DropFirst(Pipeline& pipeline) {
+  storage::Check(
+      !pipeline.waiting.empty() && pipeline.bytes >= pipeline.waiting.front().args.bytes(),
+      "the bytes of waiting calls are counted");
   pipeline.bytes -= pipeline.waiting.front().args.bytes();
   pipeline.waiting.pop_front();
   pipeline.singly -= pipeline.singly > 0 ? 1 : 0;

@@ -7,6 +7,7 @@
 #include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -141,6 +142,7 @@ void Router::BeginLater(const Origin& client, const Command& command, Args args,
 }
 
 void Router::AttemptKept(uint64_t id, cluster::Time now) {
+  storage::Check(attempts_.Find(id) != nullptr, "only a kept call has another attempt");
   const DecisionAttempts::Decision& decision = *attempts_.Find(id);
   if (decision.is_abandoned) return results_.push_back({ForDecision{id}, ErrorReply(kNoDecider)});
   std::vector<std::string_view> args;
@@ -162,6 +164,7 @@ uint64_t Router::Keep(const Origin& client, const Command& command, Args args,
 }
 
 void Router::Span(uint64_t decision) {
+  storage::Check(attempts_.Find(decision) != nullptr, "a spanning block is kept");
   ++hops_.spanning;
   spanning_.push_back(decision);
 }
@@ -256,6 +259,7 @@ void Router::On(cluster::NodeId from, const cluster::ForwardReply& message, clus
 
 // The fence of a first attempt is a read that only the holder answers, and that is never sloppy.
 void Router::Relay(const CoordinatedCall& call, cluster::Time now) {
+  storage::Check(call.stage == CallStage::kIsRelayed, "the call waits for its relay");
   const ForRelay origin{call.id};
   CallOptions options = call.options;
   if (IsSecondAttempt(call)) {
@@ -307,6 +311,8 @@ void Router::TakeBack(Forwarder::Lost& lost, cluster::Time now) {
 // The call waits here for its way. A lost or silent node is not chosen again, so a sloppy read
 // finally runs at this node too.
 void Router::BeginAgain(Forwarder::Call& call, cluster::Time now) {
+  storage::Check(!call.options.is_second_attempt || call.options.stamp != cluster::Hlc{},
+                 "a second attempt has the time of the first");
   const bool may_choose = call.command->HasFlag(kReadOnly) &&
                           (!call.options.is_exact || call.options.levels.reads_any_owner());
   const cluster::NodeId next = may_choose ? node_.routing().NearestOwnerOf(call.ref()) : call.to;

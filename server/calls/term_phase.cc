@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "server/execute/block.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -81,6 +82,7 @@ Lane TermPhase::LaneOf(const CoordinatedCall& call) const {
 }
 
 CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
+  storage::Check(call.under_term.has_value(), "the call has begun to wait for a term");
   const cluster::Partition first = call.PartitionOf(0);
   CallTerm& wait = *call.under_term;
   const cluster::Partition wanted =
@@ -121,6 +123,7 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
 }
 
 CallStage TermPhase::TowardsHolder(CoordinatedCall& call, cluster::NodeId next, cluster::Time now) {
+  storage::Check(next != cluster::kNoNode && next != node_.self(), "a call is relayed to a peer");
   if (IsPlanted(Mutation::kWritesAtAnyOwner) && IsPlainWrite(call.ordering)) {
     call.under_term.reset();
     call.ordering = Ordering::kMerges;
@@ -151,6 +154,15 @@ CallStage TermPhase::OutsideHome(CoordinatedCall& call, cluster::Time now) {
   if (call.ordering == Ordering::kLinearizable) return call.Fail(ErrorReply(kHomeMoves));
   const bool is_far = node_.peers().latency().IsFar(home) && node_.ring().former_home() == nullptr;
   return is_far ? TowardsHolder(call, home, now) : Wait(call, now);
+}
+
+CallStage TermPhase::ReadInHome(CoordinatedCall& call) {
+  storage::Check(call.only_reads() && !node_.ring().is_home(), "it is a read in another region");
+  call.relay_to = node_.routing().CoordinatorOf(call.request.keys[0], call.options.levels);
+  if (!node_.peers().latency().IsFar(call.relay_to)) return call.Fail(kLacksEntries);
+  if (call.options.relays == cluster::Forward::kMostRelays)
+    return call.Fail(ErrorReply(kNoDecider));
+  return CallStage::kIsRelayed;
 }
 
 CallStage TermPhase::WithoutMajority(CoordinatedCall& call, const cluster::Way& way,
@@ -198,6 +210,8 @@ CallStage TermPhase::BecomeSloppy(CoordinatedCall& call, const Failure& refusal,
 }
 
 CallStage TermPhase::Wait(CoordinatedCall& call, cluster::Time now) {
+  storage::Check(call.under_term->term == cluster::kNoTerm,
+                 "a call that waits delays no take-over");
   if (now.monotonic_us >= call.options.until_us) {
     ++parts_.counts.late_commands;
     return call.Fail(ErrorReply(kTooLate));

@@ -43,6 +43,8 @@ class TermPhase {
     return call.request.keys.size() > 1 && call.options.is_exact && !call.options.wants_version &&
            !(call.only_reads() && call.options.levels.reads_any_owner()) && !IsOfOneTeam(call);
   }
+  // Relays a read to the home, or fails it if the home cannot be reached.
+  CallStage ReadInHome(CoordinatedCall& call);
   Lane LaneOf(const CoordinatedCall& call) const;
   // Returns the time at which a call that begins to wait for a term now has to stop waiting.
   int64_t EndOfWait(const CoordinatedCall& call, cluster::Time now) const;

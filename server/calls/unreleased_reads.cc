@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 
 void UnreleasedReads::Delay(CallResult result, const ShownEntries& shown, cluster::Time now) {
+  storage::Check(!shown.empty(), "a reply waits only for entries that it shows");
   delayed_.push_back({std::move(result), shown, node_.statistics().writes_taken_back,
                       now.monotonic_us + config_.dyn_deadline * 1000});
   next_us_ = now.monotonic_us;

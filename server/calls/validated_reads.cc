@@ -63,6 +63,7 @@ void ValidatedReads::Split(Read& read, const Command& command, Args args,
 // The parts of a batch at one node are a line, so that their replies have a line's credit.
 void ValidatedReads::ReadParts(uint64_t id, Read& read, const CallOptions& of_client,
                                cluster::Time now) {
+  storage::Check(read.missing == 0 && !read.parts.empty(), "a read has one round at a time");
   ++read.attempts;
   read.replies.assign(read.parts.size(), {});
   read.is_confirming = read.has_failed = false;
@@ -89,6 +90,8 @@ void ValidatedReads::ReadParts(uint64_t id, Read& read, const CallOptions& of_cl
 
 // A part without a version is sloppy, or has failed by itself. Nothing can be confirmed of it.
 void ValidatedReads::Confirm(uint64_t id, Read& read, CallOptions options, cluster::Time now) {
+  storage::Check(read.missing == 0 && !read.has_failed,
+                 "all parts are read before any is confirmed");
   read.is_confirming = true;
   boost::container::flat_map<cluster::NodeId, std::vector<std::string_view>> asked;
   for (size_t i = 0; i < read.parts.size() && !IsPlanted(Mutation::kSkipsValidation); ++i) {
@@ -136,6 +139,7 @@ void ValidatedReads::On(const ForValidation& part, Reply reply, cluster::Time no
 }
 
 Reply ValidatedReads::Combine(Read& read, resp::Protocol protocol) {
+  storage::Check(read.is_confirming && read.versions == 0, "only a confirmed read is answered");
   const bool uncommitted = std::ranges::any_of(read.replies, &Reply::uncommitted);
   const auto reply_to = [&](const Whole& whole) {
     if (whole.part_of_key.empty()) return std::move(read.replies[whole.first_part]);

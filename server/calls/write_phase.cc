@@ -11,6 +11,7 @@
 #include "server/peers/cluster_errors.h"
 #include "server/text/damaged_record.h"
 #include "server/text/errors.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -121,6 +122,7 @@ void WritePhase::AddExpiries(const CoordinatedCall& call, Plan& plan, cluster::T
 
 CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView::Changed> changes,
                                  Notices notices, cluster::Time now) {
+  storage::Check(IsBlock(*call.command), "the changes are those of a block");
   const cluster::Decision decision = call.ordering_of_client() == Ordering::kLinearizable
                                          ? parts_.terms.DrawDecision(call, 0)
                                          : cluster::Decision();
@@ -145,6 +147,7 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView:
 }
 
 CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
+  storage::Check(call.copy != nullptr, "only a copy has slices");
   if (call.copy->MustWait()) return CallStage::kParked;
   if (!parts_.terms.HoldsTerm(call)) {
     call.under_term->until_us = parts_.terms.EndOfWait(call, now);
@@ -231,6 +234,7 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
 
 CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                               cluster::Decision decision, cluster::Time now) {
+  storage::Check(ids.size() == plan.size(), "each planned write has begun");
   const bool has_stamp = call.options.stamp != cluster::Hlc{};
   cluster::WriteOptions options{
       .now_ms = now.unix_ms,
@@ -287,6 +291,7 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
 }
 
 CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {
+  storage::Check(pending.waiting > 0, "a reply waits only for writes");
   pending.has_one_key = call.has_one_key();
   pending.is_block = IsBlock(*call.command);
   pending.changes = call.has_changed_keys;

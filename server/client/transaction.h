@@ -21,7 +21,9 @@ struct QueuedCommand {
   const Command* command;
   std::vector<std::string> args;
   std::optional<cluster::Levels> levels;  // quorums that DYN.QUORUM set for this command alone
-  std::string reply{};                    // set if the command has run in a block
+  // Set if its user may not run it, and it runs behind a block that may select another database.
+  std::optional<cluster::Database> denied_in{};
+  std::string reply{};  // set if the command has run in a block
 
   std::vector<std::string_view> views() const { return {args.begin(), args.end()}; }
 };

@@ -55,10 +55,10 @@ std::optional<cluster::NodeAddress> TakeAddress(CommandContext& context) {
   return cluster::NodeAddress{.host = std::string(host), .port = static_cast<uint16_t>(asked)};
 }
 
-void ReplyUnless(CommandContext& context, const std::string& reason) {
+void ReplyUnless(CommandContext& context, const std::string& reason, std::string_view done = "OK") {
   if (reason.empty()) {
     LogOperatorsCommand(context);
-    context.reply.Ok();
+    context.reply.SimpleString(done);
   } else {
     context.reply.Error("ERR " + reason);
   }
@@ -172,8 +172,12 @@ void ClusterHome(CommandContext& context, const Member& member) {
   if (context.args.size() > 4 || (is_forced && !EqualsIgnoreCase(context.args[3], "force")) ||
       !cluster::IsRegionName(context.args[2]))
     return context.reply.Error("ERR CLUSTER HOME takes the name of a region, and FORCE or nothing");
-  ReplyUnless(context, members->Request(cluster::MoveHome{std::string(context.args[2]), is_forced},
-                                        context.now));
+  const bool loses_home = is_forced && member.node().ring().home_region().name != context.args[2];
+  ReplyUnless(
+      context,
+      members->Request(cluster::MoveHome{std::string(context.args[2]), is_forced}, context.now),
+      loses_home ? "OK; the last scripts and transactions of the former home may be here in part"
+                 : "OK");
 }
 
 void ClusterWait(CommandContext& context, const Member& member, Oversight& oversight) {
@@ -269,7 +273,10 @@ void ClusterRepair(CommandContext& context, const Member& member) {
 void ClusterCancel(CommandContext& context, const Member& member) {
   MembershipDriver* const members = TakeMembers(context, member);
   if (members != nullptr)
-    ReplyUnless(context, members->Request(cluster::CancelPlan{}, context.now));
+    ReplyUnless(context, members->Request(
+                             cluster::CancelPlan{.turns = member.node().peers().version().AllSpeak(
+                                                     cluster::kExactProtocol)},
+                             context.now));
 }
 
 // Here for the whole cluster, in a Redis Cluster for the node that is asked.

@@ -26,9 +26,9 @@ void AskForKeyspace(CommandContext& context, const Parts& parts) {
     resp::ReplyWriter(reply.bytes, protocol).Verbatim(text.Take(), "txt");
     return reply;
   };
-  parts.cluster_calls->CountKeys(context.session, context.command,
-                                 static_cast<size_t>(parts.config.databases), combiner,
-                                 context.now);
+  parts.cluster_calls->keyspace().CountKeys(context.session, context.command,
+                                            static_cast<size_t>(parts.config.databases), combiner,
+                                            context.now);
 }
 
 }  // namespace

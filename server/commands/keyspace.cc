@@ -42,7 +42,7 @@ void SwapDb(CommandContext& context, const Config& config, BlockRunner& blocks,
     context.reply.Raw(blocks.Run(kSwapBlock, args, options, context.now)->reply.bytes);
     return blocks.WriteAlone(context.now);
   }
-  cluster_calls->RunBlock(session, kSwapBlock, args, &context.command, context.now);
+  cluster_calls->of_clients().Begin(session, kSwapBlock, args, &context.command, context.now);
   cluster_calls->AwaitAll(session);
 }
 

@@ -81,6 +81,9 @@ inline constexpr std::string_view kNotForwardable =
 inline constexpr std::string_view kInDoubt =
     "NOREPLICAS a block on this key and on keys of other nodes cannot end, since too few of their "
     "owners can be reached; nothing was done";
+inline constexpr std::string_view kLacksEntries =
+    "NOREPLICAS this region may lack entries of the stream, and does not reach the home; "
+    "DYN.QUORUM R 1 reads what it has";
 // The gateway sends the command again after this error, when the earlier ones have ended.
 inline constexpr Failure kOvertakes = {
     "TRYAGAIN the command before this one has not run; nothing was done", Status::kRetry};

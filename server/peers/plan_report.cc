@@ -204,7 +204,8 @@ std::string RuleText(const cluster::TagRule& rule) {
 }
 
 std::string RetaggingText(const cluster::Retagging& change) {
-  return fmt::format("keys are getting other tags, {} % of the slots are done{}{}",
+  return fmt::format("keys are getting {}, {} % of the slots are done{}{}",
+                     change.turned_at ? "their former tags back" : "other tags",
                      100 * change.from / cluster::kEndPlace,
                      change.trouble.empty() ? "" : "; that waits: ", change.trouble);
 }

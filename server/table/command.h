@@ -114,7 +114,7 @@ struct Command {
                                      // only. COMMAND alone is a container with a handler, for the
                                      // call without a subcommand.
 
-  uint32_t traits = 0;  // Trait
+  uint64_t traits = 0;  // Trait
   // A write has one of these two, or the table does not compile.
   Ordering ordering = Ordering::kNone;
   Ordering (*ordering_of)(Args args) = nullptr;
@@ -141,7 +141,7 @@ struct Command {
 
   // Both return whether the row has one of the bits.
   constexpr bool HasFlag(uint32_t any) const { return (flags & any) != 0; }
-  constexpr bool HasTrait(uint32_t any) const { return (traits & any) != 0; }
+  constexpr bool HasTrait(uint64_t any) const { return (traits & any) != 0; }
   constexpr bool publishes() const {
     return channels == Channels::kPublishes || channels == Channels::kPublishesToShard;
   }

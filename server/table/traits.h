@@ -35,7 +35,7 @@ enum class Program : uint8_t { kNone, kText, kSha, kFunction };
 // How a publish/subscribe command uses its arguments: to publish, or as channels or patterns.
 enum class Channels : uint8_t { kNone, kPublishes, kPublishesToShard, kNames, kPatterns };
 
-enum Trait : uint32_t {
+enum Trait : uint64_t {
   // Traits that matter between MULTI and EXEC.
   kNotQueued = 1U << 0,        // the command runs at once instead of being queued
   kEndsTransaction = 1U << 1,  // it frees the queue, so it is allowed even above maxmemory
@@ -76,6 +76,11 @@ enum Trait : uint32_t {
   // Two kinds of kCarriesTransaction, which only their gateway runs.
   kCarriesFlush = 1U << 28,
   kCarriesBatch = 1U << 29,
+  // It shows entries of a stream, of which an incomplete region may lack earlier ones.
+  kShowsEntries = 1U << 30,
+  // Two kinds of kAffectsLater, which affect only EVALSHA.
+  kLoadsScript = 1ULL << 31,
+  kFlushesScripts = 1ULL << 32,
 };
 
 }  // namespace cartwheel::server

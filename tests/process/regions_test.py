@@ -140,7 +140,7 @@ class Clients(WithRegions):
     @staticmethod
     def takes(node, *words):
         try:
-            return node(*words) == b"OK"
+            return node(*words).startswith(b"OK")
         except redis.ResponseError:
             return False
 

@@ -14,7 +14,7 @@ test_of() {
     subscribes-once | waits-for-silent) echo server WaitingInACluster ;;
     prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
       passes-old-intent | lists-without-pattern | reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
-    keeps-borrowed) echo server Borrowing ;;
+    keeps-borrowed) echo server BorrowingByAStandIn ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;

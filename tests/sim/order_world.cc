@@ -406,6 +406,10 @@ class World {
       Pass(1000);
     }
     Pass(Upto(30'000));
+    if (topology()->tagging.change && random_.Percent(25)) {
+      Pass(Upto(kSecondUs / 5));
+      if (topology()->tagging.change) Operate(at, {"CLUSTER", "CANCEL"});
+    }
     if (topology()->tagging.has_pause())
       cluster_.Tell("a batch is at step " +
                     std::to_string(std::to_underlying(topology()->tagging.change->step)));

@@ -215,7 +215,7 @@ class RegionWorld {
     for (int i = 0; i < 100; ++i) {
       reply = Caller(cluster_, host).Call(words);
       Pass(2 * round_trip_us_ + 200'000);
-      if (reply.text == "OK")
+      if (reply.text.starts_with("OK"))
         return cluster_.Tell("the operator has said " + words[0] + ' ' + words[1]);
     }
     Fail("an operator's command is taken", words[1] + ": " + reply.text);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/base/slot.h"
+#include "cluster/record/block_record.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 #include "server/table/command.h"
@@ -146,8 +147,10 @@ void World::RunWorkload() {
   }
 }
 
-// What was deleted or has expired may be forgotten, and the key begun anew.
+// What was deleted or has expired may be forgotten, and the key begun anew. Each block record is
+// deleted in the end.
 bool World::MayBeForgotten(const std::string& key) {
+  if (cluster::BlockRecordName::Decode(key)) return true;
   return std::ranges::any_of(cluster_.history(), [&key](const Operation& operation) {
     // A collection without items is a deleted key.
     const bool may_delete = operation.deletes() || operation.kind == Kind::kRemoveItem ||

@@ -7,6 +7,7 @@
 #include "cluster/base/rendezvous.h"
 #include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -111,8 +112,9 @@ Task<bool> BlockAttempt::HoldPattern(cluster::Database database, std::string_vie
       Fail(ErrorReply(kNoDecider));
       co_return false;
     }
-    PartOf(partition);
   }
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+    PartOf(partition);
   std::vector<StoredKey> keys;
   for (const Part& part : parts_) {
     StoredKey key(database, cluster::PatternKey(part.partition, pattern));
@@ -142,6 +144,7 @@ StepHead BlockAttempt::HeadOf(StepKind kind, size_t part) const {
 
 // The step's key leads to the branch's team. It is the name of the outcome if that team keeps it.
 BlockStep BlockAttempt::StepOf(StepKind kind, size_t part) const {
+  storage::Check(!parts_.at(part).keys.empty(), "a branch has a key");
   BlockStep step{HeadOf(kind, part)};
   step.AddRecord(cluster::BlockRecordName::Kind::kOutcome, RefOf(*parts_[part].keys.begin()));
   return step;
@@ -153,6 +156,7 @@ std::vector<BlockStep> BlockAttempt::ForIntents(StepKind kind, size_t part) cons
 }
 
 void BlockAttempt::Fail(Reply error) {
+  storage::Check(error.summary.is_error(), "a block fails with an error");
   if (!failure_) failure_ = std::move(error);
 }
 
@@ -200,6 +204,7 @@ Task<std::optional<Reply>> BlockAttempt::End() {
 
 // If all branches are still valid, the block has had all its keys at one moment.
 Task<bool> BlockAttempt::ConfirmReads() {
+  storage::Check(!failure_ && !has_changes(), "the block has only read");
   std::vector<BlockStep> steps;
   steps.reserve(parts_.size());
   for (size_t part = 0; part < parts_.size(); ++part)
@@ -212,6 +217,7 @@ Task<bool> BlockAttempt::ConfirmReads() {
 // The anchor branch needs no intents, so it is the one with the most keys among those with
 // changes.
 Task<bool> BlockAttempt::CommitChanges() {
+  storage::Check(!failure_ && has_changes(), "the block has run whole");
   const auto weight = [](const Part& part) { return part.has_changes ? part.keys.size() : 0; };
   const auto anchor =
       static_cast<size_t>(std::ranges::max_element(parts_, {}, weight) - parts_.begin());
@@ -289,6 +295,8 @@ Task<bool> BlockAttempt::ApplyIntents() {
 }
 
 void BlockAttempt::Abort() {
+  storage::Check(failure_ && failure_->summary.status != Status::kUncertain,
+                 "a block that may have committed is not aborted");
   for (size_t part = 0; part < parts_.size(); ++part) {
     const std::vector<BlockStep> steps = parts_[part].may_have_intents
                                              ? ForIntents(StepKind::kErase, part)

@@ -7,6 +7,7 @@
 
 #include "cluster/wire/change_codec.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -112,7 +113,7 @@ void Branches::Drop(BranchId id) {
               open_.upper_bound({id.block, id.number == 0 ? UINT32_MAX : id.number}));
 }
 
-// Repair, expiry, eviction and the writes of other coordinators do not wait for a hold.
+// Repair, expiry, eviction and sloppy writes of other coordinators do not wait for a hold.
 bool Branches::DropBroken() {
   const size_t before = open_.size();
   if (before == 0) position_ = replica_.feed().end();
@@ -178,6 +179,7 @@ void Branches::Answer(const Step& step, Reply reply, cluster::Time now) {
 
 // The branch stays, so that Apply knows whether its keys are still unchanged.
 void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
+  storage::Check(!open.is_prepared, "a branch is prepared once");
   open.is_prepared = true;
   Branch& branch = *open.branch;
   std::vector<std::string> intents = branch.Intents(step.args.back(), step.step->ordering);

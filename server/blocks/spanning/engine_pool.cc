@@ -4,11 +4,14 @@
 #include <tuple>
 #include <utility>
 
+#include "storage/check.h"
+
 namespace cartwheel::server {
 
 Task<std::unique_ptr<ScriptEngine>> EnginePool::Take() {
   if (in_use_ == kMostEngines || !waiting_.empty()) co_await SuspendInto(waiting_.emplace_back());
   ++in_use_;
+  storage::Check(in_use_ <= kMostEngines, "a block waits for a free engine");
   const ScriptEngine::Options options{.stopwatch_us = stopwatch_us_, .pauses_for_commands = true};
   if (free_.empty()) free_.push_back(std::make_unique<ScriptEngine>(options));
   std::unique_ptr<ScriptEngine> engine = std::move(free_.back());
@@ -18,6 +21,7 @@ Task<std::unique_ptr<ScriptEngine>> EnginePool::Take() {
 
 // The engines only cache what they have compiled, so one with many scripts is dropped.
 void EnginePool::GiveBack(std::unique_ptr<ScriptEngine> engine) {
+  storage::Check(in_use_ > 0 && engine != nullptr, "the engine was taken");
   constexpr size_t kMostKeptScripts = 500;
   constexpr size_t kMostKeptBytes = 2 << 20;
   --in_use_;

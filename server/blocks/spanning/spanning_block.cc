@@ -10,6 +10,7 @@
 #include "server/blocks/spanning/swap.h"
 #include "server/invoke/client_words.h"
 #include "server/peers/cluster_errors.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -44,9 +45,9 @@ SpanningBlock::SpanningBlock(const Parts& parts, const DecisionAttempts::Decisio
   const bool is_plain = command.parse != nullptr || command.HasTrait(kCarriesBatch);
   if (is_plain) ordering_ = OrderingOf(command, args_);
   // Reads and writes that merge stay in their client's region.
-  options_.levels.decides_locally |= ordering_ < Ordering::kInHome &&
-                                     !options_.levels.writes_in_home &&
-                                     !parts.member.node().ring().is_home();
+  options_.levels.decides_locally |=
+      ordering_ < Ordering::kInHome && !command.HasTrait(kShowsEntries) &&
+      !options_.levels.writes_in_home && !parts.member.node().ring().is_home();
 }
 
 void SpanningBlock::Beat() {
@@ -147,6 +148,7 @@ Task<Reply> SpanningBlock::BeginAttempt() {
 
 // This node has encoded the transaction, and has checked and counted its commands.
 Task<Reply> SpanningBlock::RunTransaction() {
+  storage::Check(attempt_.has_value() && commands_.has_value(), "an attempt has begun");
   const resp::Protocol protocol = request_.options.protocol;
   const ForwardedTransaction transaction = *DecodeTransaction(args_[1]);
   const bool are_unchanged = co_await AreUnchanged(transaction);

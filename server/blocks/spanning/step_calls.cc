@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/check.h"
+
 namespace cartwheel::server {
 
 void BlockStep::AddRecord(cluster::BlockRecordName::Kind kind, const cluster::KeyRef& ref) {
@@ -26,6 +28,7 @@ void StepCalls::Tell(const BlockStep& step, const cluster::Levels& levels) {
 }
 
 void StepCalls::Send(const BlockStep& step, const Origin& origin, CallOptions options) {
+  storage::Check(!step.keys.empty(), "a key leads each step to its team");
   StepHead head = step.head;
   for (const StoredKey& key : step.keys) head.databases.push_back(key.first);
   const Command& command = head.takes_holds() ? kRunStep : kOtherStep;
@@ -87,6 +90,7 @@ bool StepCalls::Resume(cluster::Time now) {
   for (CallResult& result : results) {
     const auto [id, part] = std::get<ForStep>(result.origin);
     Round& round = rounds_.at(id);
+    storage::Check(round.missing > 0 && part < round.replies.size(), "each step is answered once");
     round.replies[part] = std::move(result.reply);
     if (--round.missing == 0) round.task.resume();
   }

@@ -6,6 +6,7 @@
 #include "cluster/record/store_key.h"
 #include "cluster/replica/key_walk.h"
 #include "server/execute/stored_items.h"
+#include "server/features/tags/tag_room.h"
 
 namespace cartwheel::server {
 
@@ -31,6 +32,8 @@ std::vector<std::pair<cluster::NodeId, cluster::TellBatch>> BatchAnswers::TakeDu
 // A node that is no owner names its tombstones too, which are hints that the owners still lack.
 cluster::TellBatch BatchAnswers::Answer(const cluster::AskBatch& ask, int64_t now_ms) {
   cluster::TellBatch answer{.id = ask.id, .obstacle = std::string(FindObstacle())};
+  if (answer.obstacle.empty() && !member_.tagging().has_pause())
+    answer.obstacle = WhyNoRoom(member_.tagging(), config_, replica_);
   if (!answer.obstacle.empty()) return answer;
   cluster::Promises& promises = replica_.promises();
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {

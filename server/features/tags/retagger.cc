@@ -72,7 +72,8 @@ Task<bool> Retagger::TakeStep() {
   const bool is_in_vain = step != Retagging::Step::kMoves && !member_.tagging().has_pause();
   rests_until_us_ = now_us() + (is_in_vain ? step_us : kRestUs);
   if (next && !member_.tagging().change) {
-    LogNotice("all keys have the tags of the new rules");
+    LogNotice(step_.change->turned_at ? "all keys have their former tags again"
+                                      : "all keys have the tags of the new rules");
     moved_us_.reset();
   }
   co_return true;

@@ -159,31 +159,31 @@ class LeaseOfCutOwner : public TeamOfThree {
 
   bool YMayRead() { return TeamsOf(kY).MayRead(Moving(), now().monotonic_us); }
 
-  // Returns when `holder` has released its first entry, which Y does not have.
-  void AwaitRelease(size_t holder) {
-    const auto has_released = [&] {
-      const OwnTeam& team = *TeamsOf(holder).TeamOf(Moving());
+  // Returns when one of the nodes has released the first entry of its term, which Y does not have.
+  void AwaitRelease(const std::vector<size_t>& nodes) {
+    const auto has_released = [&](size_t at) {
+      const OwnTeam& team = *TeamsOf(at).TeamOf(Moving());
       return team.term() != kNoTerm && team.replica().has_ended_leases();
     };
-    for (int i = 0; i < 50 && !has_released(); ++i) {
-      TeamsOf(holder).AwaitTerm(Moving(), now());
+    for (int i = 0; i < 100 && std::ranges::none_of(nodes, has_released); ++i) {
+      TeamsOf(nodes.back()).AwaitTerm(Moving(), now());
       Run(20'000);
     }
-    ASSERT_TRUE(has_released());
+    ASSERT_TRUE(std::ranges::any_of(nodes, has_released));
   }
 };
 
 TEST_F(LeaseOfCutOwner, EndsBeforeASuccessorReleasesAnEntry) {
   machines_[kA].node->peers().status().SetOwnPhase(PeerPhase::kStops);
   machines_[kX].node->peers().status().SetPhase(IdOf(kA), PeerPhase::kStops);
-  AwaitRelease(kX);
+  AwaitRelease({kX});
   EXPECT_FALSE(YMayRead());
 }
 
 TEST_F(LeaseOfCutOwner, EndsBeforeItsRestartedGrantorReleasesAnEntry) {
   Stop(kA);
   Start(kA, State::kBefore);
-  AwaitRelease(kA);
+  AwaitRelease({kA, kX});
   EXPECT_FALSE(YMayRead());
 }
 

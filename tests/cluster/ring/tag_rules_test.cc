@@ -69,6 +69,27 @@ TEST(Tagging, AKeyIsPausedOnlyInItsBatch) {
   EXPECT_EQ(tagging.WithPause(kEndPlace).AfterMove().current, tagging.change->next);
 }
 
+TEST(Tagging, ACancelledChangeTurnsRoundAndRenamesNoKeyByThat) {
+  const Tagging begun{{}, Retagging{.next = {{{"k*", "t"}}}}};
+  EXPECT_EQ(begun.Cancelled(), Tagging());
+  for (const ScanPlace until : {kEndPlace / 2, kEndPlace}) {
+    Tagging moving = begun.WithPause(until);
+    moving.change->step = Retagging::Step::kMoves;
+    const Tagging turned = moving.Cancelled().AfterMove();
+    for (int i = 0; i < 100; ++i) {
+      const std::string key = "k" + std::to_string(i);
+      EXPECT_EQ(turned.StoredNameOf({0, key}), moving.AfterMove().StoredNameOf({0, key}));
+    }
+    EXPECT_EQ(turned.Cancelled(), turned);
+    EXPECT_EQ(turned.WithPause(kEndPlace).AfterMove(), Tagging());
+    for (const Tagging& each : {moving.Cancelled(), turned}) {
+      Topology topology = OfOneMember();
+      topology.tagging = each;
+      EXPECT_EQ(DecodeTopology(EncodeTopology(topology)), topology);
+    }
+  }
+}
+
 TEST(Tagging, ATopologyHasItsFormatWithoutTagsAgainWhenItsLastRuleHasGone) {
   Topology topology = OfOneMember();
   const auto check_bytes = [&topology] {

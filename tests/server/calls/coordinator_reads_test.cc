@@ -79,7 +79,7 @@ TEST(ReadOfSeveralKeys, HasOneLeaseForAllKeysOfATeam) {
             "*2\r\n$3\r\nnew\r\n$3\r\nnew\r\n");
 }
 
-TEST(ReadOfSeveralKeys, AsksEachNodeOnce) {
+TEST(ReadOfSeveralKeys, AsksEachNodeOnceForValuesAndOnceForVersions) {
   ClusterTester nodes(7);
   std::string keys;
   for (int i = 0; i < 60; ++i) {
@@ -93,7 +93,7 @@ TEST(ReadOfSeveralKeys, AsksEachNodeOnce) {
     for (int i = 0; i < 60; ++i)
       EXPECT_EQ(values.elements[i].text, i % 3 == 0 ? "" : std::to_string(i));
     EXPECT_EQ(nodes.Run(1, "EXISTS k1" + keys), "(integer) 41");
-    EXPECT_LE(hops.passed_on, round * 2 * 4) << "any four of six peers have all keys";
+    EXPECT_LE(hops.passed_on, round * 2 * 2 * 4) << "any four of six peers have all keys";
     nodes.Advance(100'000);
   }
 }
@@ -145,7 +145,7 @@ TEST_F(LoneRead, DoesNotOvertakeAReadOfItsPipelineThatAsks) {
   nodes_.at(third_).Receive("client", "DYN.QUORUM PR 2 GET k\r\nGET k\r\nGET k\r\n");
   EXPECT_EQ(CountAt(third_, &CallCounts::lone_reads), before);
   nodes_.Advance(10'000);
-  EXPECT_EQ(CountAt(third_, &CallCounts::lone_reads), before + 1);
+  EXPECT_EQ(CountAt(third_, &CallCounts::lone_reads), before + 2);
   EXPECT_EQ(nodes_.at(third_).TakeReplies("client").size(), 3U);
 }
 

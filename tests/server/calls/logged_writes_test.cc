@@ -148,19 +148,19 @@ TEST_F(LoggedWrites, APipelineKeepsItsOrderWhileTheCoordinatorWaitsForTerms) {
 TEST_F(LoggedWrites, ARefusedDecisionIsNotTriedAgainBehindTheWriteThatFollowedIt) {
   cluster_.Freeze(0);
   Send(1, "SET {k}lock me NX\r\nDEL {k}lock");
-  // The coordinator refuses the first of the two commands, which has the next sequence number.
+  // The coordinator refuses the first of the two commands, and runs the second.
   const uint64_t first = RememberedReplies::FirstSequence(
                              cluster_.at(1).server().parts().member.options().boot_nonce) +
                          Forwarded() - 2;
   const uint64_t sent = Forwarded();
-  cluster_.at(1).server().ReceiveFromPeer(
-      ClusterTester::IdOf(0),
-      cluster::ForwardReply{.sequence = first,
-                            .reply = "-NOREPLICAS no term\r\n",
-                            .summary = ReplySummary{.status = Status::kRetry}},
-      cluster_.at(1).now());
+  for (const cluster::ForwardReply& reply :
+       {cluster::ForwardReply{.sequence = first,
+                              .reply = "-NOREPLICAS no term\r\n",
+                              .summary = ReplySummary{.status = Status::kRetry}},
+        cluster::ForwardReply{.sequence = first + 1, .reply = ":0\r\n"}})
+    cluster_.at(1).server().ReceiveFromPeer(ClusterTester::IdOf(0), reply, cluster_.at(1).now());
   cluster_.Advance(50 * kMs);
-  EXPECT_EQ(Replies(1), "-NOREPLICAS no term\r\n");
+  EXPECT_EQ(Replies(1), "-NOREPLICAS no term\r\n:0\r\n");
   EXPECT_EQ(Forwarded(), sent);
 }
 

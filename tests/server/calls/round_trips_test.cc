@@ -289,7 +289,8 @@ TEST_F(LocalListing, IsLikeReadsOfSeveralKeys) {
 
 TEST_F(LocalListing, IsLikeWatchAndReadOnlyScripts) {
   const std::string get = "EVAL_RO \"return redis.call('get', KEYS[1])\" 1 a";
-  EXPECT_EQ(AtOnce(get + "\r\n" + get + "\r\nWATCH a"), "$1\r\n1\r\n$1\r\n1\r\n+OK\r\n");
+  EXPECT_EQ(AtOnce(get + "\r\n" + get), "$1\r\n1\r\n$1\r\n1\r\n");
+  EXPECT_EQ(AtOnce("WATCH a"), "+OK\r\n");
   cluster_.Run(nodes_[0], "SET a 2");
   for (const char* line : {"MULTI", "GET a"}) cluster_.Run(nodes_[1], line);
   EXPECT_EQ(cluster_.Run(nodes_[1], "EXEC"), "(nil array)");
@@ -303,7 +304,7 @@ TEST_F(LocalListing, IsLikeWatchAndReadOnlyScripts) {
 }
 
 TEST_F(LocalListing, EndsWithTheLease) {
-  cluster_.Mute(nodes_[0], nodes_[1]);
+  for (const size_t other : {nodes_[0], nodes_[2]}) cluster_.Mute(other, nodes_[1]);
   cluster_.Run(nodes_[0], "SET c 3");
   cluster_.Advance(300'000);
   EXPECT_EQ(AtOnce("KEYS c*"), "");

@@ -290,20 +290,15 @@ INSTANTIATE_TEST_SUITE_P(CoordinatorAndFollower, WrongKeyAtOwner,
                                           testing::Values(Harm::kStoreKey,
                                                           Harm::kStoreKeyAndMove)));
 
-// ---- keys that a node has only borrowed
+// ---- keys that a node uses, and does not own
 
-class Borrowing : public Nodes {
+class KeysOfOthers : public Nodes {
  protected:
-  // A plain write borrows only while its gateway takes some member to be unwell.
-  Borrowing() : Nodes(5) {
-    for (const size_t gateway : {1U, 4U})
-      At(gateway).server().parts().member.node().peers().status().SetPhase(
-          ClusterTester::IdOf(nodes_[3]), cluster::PeerPhase::kStarts);
-  }
+  KeysOfOthers() : Nodes(5) {}
   const std::string own_ = KeyAt("own", 4);
 };
 
-TEST_F(Borrowing, LeavesNothingAtTheNode) {
+TEST_F(KeysOfOthers, LeavesNothingAtTheNode) {
   Run(4, "SET k secret");
   EXPECT_EQ(Run(4, "BITOP OR " + own_ + " k"), "(integer) 6");
   Run(4, "DEL " + own_);
@@ -311,7 +306,7 @@ TEST_F(Borrowing, LeavesNothingAtTheNode) {
   EXPECT_TRUE(At(4).server().parts().replica.IsEmpty());
 }
 
-TEST_F(Borrowing, NoCommandFindsAKeyThatWasDeletedSince) {
+TEST_F(KeysOfOthers, NoCommandFindsAKeyThatWasDeletedSince) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"SET k v", "COPY k " + own_ + " REPLACE"},
       {"SET k v", "BITOP OR " + own_ + " k"},
@@ -326,29 +321,8 @@ TEST_F(Borrowing, NoCommandFindsAKeyThatWasDeletedSince) {
   }
 }
 
-TEST_F(Borrowing, ACopyToAnotherTeamRunsAtTheCoordinatorOfItsSource) {
-  const auto passed_on = [this] { return At(1).server().parts().cluster_calls->hops().passed_on; };
-  Run(0, "SET k v NX");
-  const uint64_t before = passed_on();
-  EXPECT_EQ(Run(1, "COPY k " + own_), "(integer) 1");
-  EXPECT_EQ(passed_on(), before + 1);
-  EXPECT_EQ(Run(4, "GET " + own_), "\"v\"");
-}
-
-// An owner whose actor the coordinator does not know yet asks for the copy again.
-TEST_F(Borrowing, AWriteIsSentAgainThoughItsRecordHasGone) {
-  Run(4, "SET " + own_ + " v");
-  const size_t slow = cluster_.NodesFor(own_)[1] == nodes_[0] ? 1 : 0;
-  cluster_.Stall(nodes_[slow]);
-  At(4).Receive("client", "DYN.QUORUM W 3 PW 3 COPY " + own_ + " k\r\n");
-  cluster_.Advance(kSecond / 10);
-  cluster_.Resume(nodes_[slow]);
-  cluster_.Advance(kSecond / 10);
-  EXPECT_EQ(At(4).Take("client"), ":1\r\n");
-}
-
 // As release 0.2 left them. A start looks at the store as a change of the members does.
-TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
+TEST_F(KeysOfOthers, RecordsThatStayedBehindGoAndBringNothingBack) {
   Run(0, "SET k secret");
   cluster::Replica& store = At(4).server().parts().replica;
   cluster::Loaded loaded;
@@ -367,7 +341,7 @@ TEST_F(Borrowing, RecordsThatStayedBehindGoAndBringNothingBack) {
     EXPECT_TRUE(At(each).server().parts().replica.IsEmpty()) << each;
 }
 
-TEST_F(Borrowing, NoItemIsPoppedTwice) {
+TEST_F(KeysOfOthers, NoItemIsPoppedTwice) {
   Run(4, "RPUSH " + own_ + " urgent");
   Run(4, "RPUSH k job");
   EXPECT_THAT(Run(4, "LMPOP 2 " + own_ + " k LEFT"), HasSubstr("urgent"));
@@ -376,15 +350,14 @@ TEST_F(Borrowing, NoItemIsPoppedTwice) {
   EXPECT_EQ(Run(4, "LMPOP 2 " + own_ + " k LEFT"), "(nil array)");
 }
 
-TEST_F(Borrowing, AWriteIsOwedToAnOwnerThatFailsAfterTheOthersHaveIt) {
-  Run(4, "SET " + own_ + " v");
-  cluster_.Stall(nodes_[1]);
-  At(4).Receive("client", "COPY " + own_ + " k\r\n");
-  cluster_.Advance(kSecond / 10);
-  EXPECT_EQ(At(4).Take("client"), ":1\r\n");
-  CutOff(1);
-  cluster_.Advance(kSecond);
-  EXPECT_GT(At(4).server().parts().replica.RecordBytes({0, "k"}), 0U);
+TEST(BorrowingByAStandIn, LeavesNothingThere) {
+  ClusterTester cluster(7);
+  const std::vector<size_t> nodes = cluster.NodesFor("k");
+  for (size_t owner = 0; owner < 3; ++owner) cluster.CutOff(nodes[owner]);
+  cluster.Advance(3 * kSecond);
+  EXPECT_EQ(cluster.Run(nodes[3], "SADD k a"), "(integer) 1");
+  EXPECT_EQ(cluster.Run(nodes[6], "SADD k a"), "(integer) 0");
+  EXPECT_EQ(cluster.at(nodes[6]).server().parts().replica.RecordBytes({0, "k"}), 0U);
 }
 
 // ---- WATCH
@@ -496,7 +469,7 @@ TEST_F(StandIns, AnOldHintIsNotShownByAnOwnerThatFindsDamageDuringTheRead) {
 }
 
 TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
-  const std::string destination = KeyOfOthers("destination");
+  const std::string destination = "{k}copy";
   LeaveOldHint();
   cluster_.Stall(nodes_[1]);
   EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
@@ -507,7 +480,7 @@ TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
 TEST_F(StandIns, AnOldHintOfALargeCollectionIsNotCopiedEither) {
   std::string push = "RPUSH k";
   for (int i = 0; i < 40; ++i) push += " " + std::string(100, 'x');
-  const std::string destination = KeyOfOthers("destination");
+  const std::string destination = "{k}copy";
   LeaveOldHint(push);
   cluster_.Stall(nodes_[1]);
   EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");

@@ -235,7 +235,7 @@ TEST(OneReplyInCluster, MessagesStandBehindRepliesThatAreWaitedFor) {
 TEST(OneReplyInCluster, NothingComesBetweenTheElementsOfATransaction) {
   ClusterTester cluster(3);
   ServerTester& node = cluster.at(0);
-  node.Receive("c", "MULTI\r\nSUBSCRIBE c d\r\nAPPEND k x\r\nGET k\r\nEXEC\r\n");
+  node.Receive("c", "MULTI\r\nSUBSCRIBE c d\r\nAPPEND k x\r\nECHO x\r\nEXEC\r\n");
   node.Receive("other", "PUBLISH c early\r\n");
   cluster.Advance(20'000);
   EXPECT_EQ(node.Take("c"),

@@ -132,8 +132,7 @@ TEST_F(RingChange, APipelineAtAnOwnerThatGoesWaitsForTheSwitchAndKeepsItsOrder) 
   }
 }
 
-// One that had overlapped could not be tried again when its team hands the partition over.
-TEST_F(RingChange, DecisionsOfAPipelineDoNotOverlapWhileTheirPartitionMoves) {
+TEST_F(RingChange, DecisionsOfAPipelineOverlapAlsoWhileTheirPartitionMoves) {
   ChangeTo({0, 1, 2});
   const size_t gateway = nodes_.NodesFor("a")[2];
   const auto forwarded_at_once = [&] {
@@ -148,7 +147,7 @@ TEST_F(RingChange, DecisionsOfAPipelineDoNotOverlapWhileTheirPartitionMoves) {
   };
   EXPECT_EQ(forwarded_at_once(), 3U);
   BeginToRemoveThird(cluster::MoveStep::kPrepare);
-  EXPECT_EQ(forwarded_at_once(), 1U);
+  EXPECT_EQ(forwarded_at_once(), 3U);
 }
 
 TEST_F(RingChange, NewOwnersGetWhatTheyLack) {

@@ -133,7 +133,7 @@ TEST_F(Spanning, CommandsAndTransactionsAnswerAsALoneNodeDoes) {
                                             "MSET ? 1 ?",
                                             "CLIENT GETNAME",
                                             "UNWATCH",
-                                            "SCRIPT FLUSH",
+                                            "SCRIPT LOAD 'return 1'",
                                             "EVALSHA " + std::string(40, 'f') + " 1 ?",
                                             "PING"};
   ServerTester model;
@@ -200,6 +200,13 @@ TEST_F(Spanning, AScriptThatCannotWaitChangesNothing) {
 TEST_F(Spanning, AScriptOfATransactionIsKnownAfterwards) {
   for (const char* line : {"MULTI", "INCR A", "EVAL 'return 1' 1 B", "EXEC"}) Run(line);
   EXPECT_EQ(Run("EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"), "(integer) 1");
+}
+
+TEST_F(Spanning, ATransactionRunsTheScriptThatItLoads) {
+  for (const char* line : {"MULTI", "SCRIPT LOAD 'return 1'", "INCR A",
+                           "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 B"})
+    Run(line);
+  EXPECT_THAT(Run("EXEC"), testing::EndsWith("2) (integer) 1\n3) (integer) 1"));
 }
 
 TEST_F(Spanning, AFunctionFollowsItsLibrary) {
