@@ -70,7 +70,8 @@ def operations_of(case, in_block):
 
 def forms_of(case):
     """Returns the values of `in_block` with which the case runs."""
-    return [False] if case.startswith("WATCH") else [False, True]
+    is_in_no_block = re.match(r"WATCH|DYN\.(GET|SET|DUMP|VERSION|TOKEN)", case)
+    return [False] if is_in_no_block else [False, True]
 
 
 def measure(row, clients, operations, options):

@@ -1,5 +1,7 @@
 """Regions as an operator sets them up. tests/bench/regions.py has long and broken links."""
+import contextlib
 import json
+import threading
 import unittest
 import urllib.request
 
@@ -93,6 +95,43 @@ class Clients(WithRegions):
             ids += [node(*local, "EVAL", script, 1, f"by script {number}") for _ in range(2)]
             self.assertEqual(ids, [b"5-%d" % number, b"5-%d" % (number + 2)] * 2)
         self.assertEqual([west[0]("XADD", "in the home", "5-*", "f", "v") for _ in range(2)], [b"5-0", b"5-1"])
+
+    def test_a_region_that_catches_up_shows_no_entry_behind_a_gap(self):
+        east, west = self.two_regions()
+        add = ("XADD", "jobs", "*", "job", "x" * 500)
+        added = ask_all(east[0].connect(), [add] * 100)
+        until(lambda: west[0]("XLEN", "jobs") == 100)
+        for node in west:
+            node.kill()
+        added += ask_all(east[0].connect(), [add] * 5000)
+        for node in west:
+            node.start()
+        got = [b"0-0"]
+
+        def follow():
+            added.append(east[0](*add))
+            with contextlib.suppress(redis.RedisError):
+                for _, entries in west[0]("XREAD", "COUNT", 500, "STREAMS", "jobs", got[-1]) or []:
+                    got.extend(entry[0] for entry in entries)
+            return len(got) > 5200 or got[1:] != added[:len(got) - 1]
+        until(follow)
+        self.assertEqual(got[1:], added[:len(got) - 1])
+
+    def test_writes_of_another_region_do_not_starve_a_transaction(self):
+        east, west = self.two_regions()
+        done = threading.Event()
+
+        def count(connection):
+            while not done.is_set():
+                connection.execute_command("INCR", "visits")
+        counter = threading.Thread(target=count, args=(west[0].connect(),))
+        counter.start()
+        self.addCleanup(counter.join)
+        self.addCleanup(done.set)
+        until(lambda: east[0]("EXISTS", "visits"))
+        # A flush makes it a spanning block, and each DBSIZE takes round trips while the counter is held.
+        commands = [("MULTI",), ("INCR", "visits"), ("SELECT", 1), ("FLUSHDB",), *[("DBSIZE",)] * 50, ("EXEC",)]
+        self.assertEqual(len(ask_all(east[0].connect(), commands)[-1]), 53)
 
     def test_each_key_that_expires_is_told_once(self):
         east, west = self.two_regions()

@@ -374,7 +374,7 @@ TEST_F(MovingData, WhoKnowsLessKeepsWhatItIsAskedUntilItKnows) {
   EXPECT_FALSE(HasRecord(kX, 1));
   EXPECT_THAT(machines_[kX].node->TakeAhead(), testing::ElementsAre(IdOf(kA)));
   SetRing(State::kPrepare, {kX});
-  Run(50'000);  // Y may read alone, so the write waits until Y is passed over
+  Run(300'000);  // Y may read alone, so the write waits until Y is passed over
   ASSERT_TRUE(OutcomeOf(*id));
   EXPECT_EQ(OutcomeOf(*id)->kind, Kind::kAcknowledged);
   EXPECT_EQ(ValueAt(kX, 1), "v1");

@@ -148,6 +148,7 @@ TEST_F(TeamOfThree, HandsOverItsTermThoughItHasDecidedNothing) {
 class LeaseOfCutOwner : public TeamOfThree {
  protected:
   LeaseOfCutOwner() {
+    Write(kA, 1, "a replica that starts empty would rebuild");
     Cut(kX, kY);
     for (int i = 0; i < 25; ++i) {
       YMayRead();

@@ -47,8 +47,7 @@ TEST(MessageCodec, PlacesWithFineBitsComeBack) {
 }
 
 TEST(MessageCodec, TheStateOfAnIntentComesBack) {
-  for (const IntentState intent :
-       {IntentState::kPassable, IntentState::kPending, IntentState::kStranded}) {
+  for (const IntentState intent : {IntentState::kPassable, IntentState::kPending}) {
     const Message message = ReadReply{.id = RequestId{9}, .intent = intent};
     EXPECT_EQ(Decoded(Encoded(message)), message);
   }

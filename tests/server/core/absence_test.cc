@@ -287,12 +287,9 @@ TEST_P(OldCopies, NoWriteRestsOnThemBeforeItsReadHasRepaired) {
   EXPECT_EQ(At(4).Take("writer"), ":1\r\n");
 }
 
-TEST_P(OldCopies, ALargeOneIsRefusedAtItsOwnNodeBesideAKeyOfAnotherTeam) {
-  for (const std::string& other : kOthers) {
-    EXPECT_THAT(
-        Run(2, "SUNION " + other + " {k}large" + other, "reader"),
-        HasSubstr(NodeAt(2).routing().AreOfOneTeam(other, "k") ? "(empty array)" : "CLUSTERDOWN"));
-  }
+TEST_P(OldCopies, ALargeOneIsNotShownAtItsOwnNodeBesideAKeyOfAnotherTeam) {
+  for (const std::string& other : kOthers)
+    EXPECT_EQ(Run(2, "SUNION " + other + " {k}large" + other, "reader"), "(empty array)");
 }
 
 TEST_P(OldCopies, NoOtherNodeShowsALargeOne) {

@@ -490,8 +490,7 @@ TEST(InCluster, LevelsOfACommandHoldInATransactionToo) {
   cluster.CutOff(0);
   cluster.Run(0, "MULTI");
   cluster.Run(0, "DYN.QUORUM R 1 GET k");
-  cluster.Run(0, "GET k");
-  EXPECT_THAT(cluster.Run(0, "EXEC"), AllOf(StartsWith("1) \"v\"\n"), HasSubstr("CLUSTERDOWN")));
+  EXPECT_EQ(cluster.Run(0, "EXEC"), "1) \"v\"");
   cluster.Run(0, "MULTI");
   cluster.Run(0, "GET k");
   EXPECT_EQ(cluster.Run(0, "DYN.QUORUM R 1 EXEC"), "1) \"v\"");

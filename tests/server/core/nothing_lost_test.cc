@@ -472,7 +472,7 @@ TEST_F(StandIns, AnOldHintIsNotCopiedByItsNodeNorByAnotherThatOwnsNothing) {
   const std::string destination = "{k}copy";
   LeaveOldHint();
   cluster_.Stall(nodes_[1]);
-  EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
+  EXPECT_THAT(Run(4, "COPY k " + destination), HasSubstr("CLUSTERDOWN"));
   cluster_.Resume(nodes_[1]);
   EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
 }
@@ -483,8 +483,8 @@ TEST_F(StandIns, AnOldHintOfALargeCollectionIsNotCopiedEither) {
   const std::string destination = "{k}copy";
   LeaveOldHint(push);
   cluster_.Stall(nodes_[1]);
-  EXPECT_EQ(Run(4, "COPY k " + destination), "(integer) 0");
-  EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
+  for (const size_t node : {4, 3})
+    EXPECT_THAT(Run(node, "COPY k " + destination), HasSubstr("CLUSTERDOWN"));
   cluster_.Resume(nodes_[1]);
   EXPECT_EQ(Run(3, "COPY k " + destination), "(integer) 0");
 }

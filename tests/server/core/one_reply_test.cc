@@ -145,8 +145,10 @@ class Talker {
     if (Below(8) == 0) return Ask("DISCARD", "OK");
     Send("EXEC");
     Expect({.request = "EXEC", .text = "", .elements = queued});
-    silent_ = silent_ && !ends_silence;
-    Echo();
+    // A transaction that fails has not run its CLIENT REPLY either.
+    if (!silent_ || !ends_silence) return Echo();
+    silent_ = false;
+    Ask("CLIENT REPLY ON", "OK");
   }
 
   void Check(const Expected& expected, const resp::Reply& reply) {

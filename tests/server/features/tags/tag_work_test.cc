@@ -294,9 +294,32 @@ TEST_F(Tags, AChangeThatCannotGoOnSaysWhyAndPausesNothing) {
   Commit("ADD q:* q");
   Until([&] { return tagging().has_pause() || !tagging().change->trouble.empty(); });
   EXPECT_THAT(Run("CLUSTER WAIT 1"), HasSubstr("takes no writes"));
-  EXPECT_THAT(Run("CLUSTER TAG DEL q:*"), HasSubstr("try again after CLUSTER WAIT"));
+  EXPECT_THAT(Run("CLUSTER TAG DEL q:*"), HasSubstr("CLUSTER WAIT waits for that"));
   Run("CONFIG SET dyn-read-only no");
   EXPECT_EQ(Run("CLUSTER WAIT"), "OK");
+}
+
+TEST_F(Tags, ACancelledChangeGivesTheKeysTheirFormerNamesBack) {
+  Fill(3000);
+  Commit("ADD q:* q");
+  Until([&] { return tagging().batches > 0 && tagging().has_pause(); });
+  EXPECT_EQ(Run("CLUSTER CANCEL"), "OK");
+  AwaitEnd();
+  EXPECT_TRUE(tagging().empty());
+  EXPECT_EQ(Run("DBSIZE"), "(integer) 3000");
+  for (int i = 0; i < 3000; i += 7)
+    ASSERT_EQ(Run(fmt::format("GET q:{}", i)), fmt::format("\"{}\"", i));
+}
+
+TEST_F(Tags, AChangeThatDoesNotFitMovesNoKey) {
+  for (int i = 0; i < 200; ++i) Run(fmt::format("SET q:{} {}", i, std::string(50'000, 'x')));
+  for (size_t node = 0; node < count_; ++node) Run("CONFIG SET maxmemory 17mb", node);
+  Commit("ADD q:* q");
+  Until([&] { return tagging().has_pause() || !tagging().change->trouble.empty(); });
+  EXPECT_THAT(Run("CLUSTER WAIT 1"), HasSubstr("lacks room"));
+  EXPECT_EQ(tagging().batches, 0U);
+  EXPECT_EQ(Run("CLUSTER CANCEL"), "OK");
+  AwaitEnd();
 }
 
 TEST_F(Tags, WrongRulesAreRefusedAndPlannedOnesCanBeCancelled) {
