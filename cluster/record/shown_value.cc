@@ -79,7 +79,9 @@ std::optional<int64_t> IntegerIn(std::string_view bytes) {
 std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std::string& text) {
   if (HasMarks(container)) [[unlikely]]
     return ShownValue(AsShown(container), now_ms, text);
-  const Version* winner = Winner(container, now_ms);
+  const auto& versions = container.versions;
+  const bool is_lasting = versions.size() == 1 && versions[0].expire_at == kNoExpiry;
+  const Version* winner = is_lasting ? versions.data() : Winner(container, now_ms);
   const bool expired = winner == nullptr && !container.versions.empty();
   const bool counts = container.counter.IsLive();
   if (expired || (winner == nullptr && !counts)) return ShownCollection(container, now_ms);
@@ -92,7 +94,7 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
              .written_at_ms = winner->hlc.unix_ms()};
     if (container.versions.size() > 1 && winner->type == Type::kBloom) {
       value.bytes = text = UnionOfFilters(container, *winner, now_ms);
-    } else if (HasSiblingsThatUnite(container, now_ms)) {
+    } else if (versions.size() > 1 && HasSiblingsThatUnite(container, now_ms)) {
       value.bytes = text = UnionOfSiblings(container, now_ms);
     }
     if (!counts) return value;

@@ -36,7 +36,12 @@ bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key,
   whole->second = bytes.size();
   const std::string_view record = engine.Get(storage::Keyspace::kData, store_key).value_or("");
   if (splicing == nullptr) {
-    ByteWriter(bytes).Bytes(store_key).Bytes(record);
+    const size_t before = bytes.size();
+    bytes.resize_and_overwrite(
+        before + 2 * kMaxVarintBytes + store_key.size() + record.size(), [&](char* begin, size_t) {
+          char* const at = PutBytes(store_key, PutVarint(store_key.size(), begin + before));
+          return PutBytes(record, PutVarint(record.size(), at)) - begin;
+        });
     return true;
   }
   offsets_.erase(whole);

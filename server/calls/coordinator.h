@@ -180,7 +180,7 @@ class Coordinator {
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};
-  Holds holds_{store_.block_records(), config_, counts_};
+  Holds holds_{node_.ring(), store_.block_records(), config_, counts_};
   TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, quiet_, counts_}};
   ReadPhase reads_{node_,
                    store_,

@@ -15,9 +15,10 @@ namespace {
 
 using cluster::IntentState;
 
-// The later steps of a block have their keys already.
+// The later steps of a block have their keys already. A read with R 1 shows what an owner has.
 bool HeedsBlocks(const CoordinatedCall& call) {
-  return call.step == nullptr || call.step->takes_holds();
+  if (call.step != nullptr) return call.step->takes_holds();
+  return !(call.only_reads() && call.options.levels.reads_any_owner());
 }
 
 // Whether the call must not go on beside any intent. The intent may renew an expiry.
@@ -95,15 +96,18 @@ std::vector<StoredKey> Holds::OverlappingKeys(const CoordinatedCall& call) const
   return keys;
 }
 
-// Adds the covered keys that have an intent, or another holder than `block`.
+// Adds the covered keys that have an intent, or another holder than `block`. The intents of other
+// teams are left to their coordinators, as this node may have missed their end.
 void Holds::AddCoveredKeys(const cluster::KeyRef& pattern_key, uint64_t block,
                            std::vector<StoredKey>& keys) const {
   for (const auto& [key, holder] : held_) {
     if (holder.branch.block != block && Covers(pattern_key, RefOf(key))) keys.push_back(key);
   }
+  const cluster::Partition partition = cluster::PartitionOfKey(pattern_key.key);
   for (const auto& [name, record] : records_.all()) {
     const cluster::KeyRef& ref = record.name.ref;
-    if (records_.IntentOn(ref) != IntentState::kNone && Covers(pattern_key, ref))
+    if (records_.IntentOn(ref) != IntentState::kNone && Covers(pattern_key, ref) &&
+        ring_.teams().AreOfOne(partition, cluster::PartitionOfKey(ref.key)))
       keys.emplace_back(ref.database, ref.key);
   }
 }
@@ -192,10 +196,14 @@ std::vector<CallId> Holds::TakeDue(cluster::Time now) {
     due.push_back(polling_.front().second);
   const uint64_t changes = releases_ + records_.changes();
   if (std::exchange(looked_at_, changes) == changes) return due;
+  // A node that has lost its term may never see an intent end, so its calls look for their way
+  // again.
+  const bool wakes_all = now.monotonic_us >= wakes_all_us_;
+  if (wakes_all) wakes_all_us_ = now.monotonic_us + config_.dyn_deadline * 1000 / 4;
   std::erase_if(waiting_, [&](const auto& each) {
     const auto& [key, calls] = each;
     const auto held = held_.find(key);
-    if (records_.IntentOn(RefOf(key)) == IntentState::kPending ||
+    if ((records_.IntentOn(RefOf(key)) == IntentState::kPending && !wakes_all) ||
         (held != held_.end() && held->second.age < calls.begin()->first))
       return false;
     for (const auto& [age, call] : calls) due.push_back(call);

@@ -20,6 +20,7 @@
 
 #include "cluster/base/time.h"
 #include "cluster/replica/block_records.h"
+#include "cluster/ring/ring.h"
 #include "server/calls/coordinated_call.h"
 #include "server/client/key_map.h"
 #include "server/config/config.h"
@@ -35,8 +36,9 @@ class Holds {
   };
 
   // All references must outlive this object.
-  Holds(const cluster::BlockRecords& records, const Config& config, CallCounts& counts)
-      : records_(records), config_(config), counts_(counts) {}
+  Holds(const cluster::Ring& ring, const cluster::BlockRecords& records, const Config& config,
+        CallCounts& counts)
+      : ring_(ring), records_(records), config_(config), counts_(counts) {}
 
   // ---- branches
 
@@ -88,6 +90,7 @@ class Holds {
   bool Passes(CoordinatedCall& call, cluster::IntentState intent);
   CallStage Await(const cluster::KeyRef& ref, BlockAge age, CallId call);
 
+  const cluster::Ring& ring_;
   const cluster::BlockRecords& records_;
   const Config& config_;
   CallCounts& counts_;
@@ -101,6 +104,7 @@ class Holds {
   std::vector<CallId> awaiting_moment_;
   uint64_t releases_ = 0;
   uint64_t told_releases_ = 0;
+  int64_t wakes_all_us_ = 0;
   uint64_t looked_at_ = 0;  // `releases_` plus BlockRecords::changes, at the last TakeDue
 };
 

@@ -169,7 +169,6 @@ std::vector<CallId> ReadPhase::TakeAfterLeases(cluster::Time now) {
 
 // The lease takes one round trip, and a probe at the holder two.
 std::optional<CallStage> ReadPhase::ReadCallLocally(CoordinatedCall& call, cluster::Time now) {
-  if (const auto next = parts_.holds.CheckBeforeRead(call, now)) return next;
   if (call.options.needs_entry && !call.options.levels.reads_any_owner()) return std::nullopt;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& read) {
     return parts_.freshness.NoteLocalRead(call, ref, read, now);

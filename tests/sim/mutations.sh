@@ -15,6 +15,8 @@ test_of() {
     prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
       passes-old-intent | lists-without-pattern | reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
     keeps-borrowed) echo server BorrowingByAStandIn ;;
+    follows-across-terms) echo server LinesAtTheirNode ;;
+    releases-apart) echo server TeamsOfOneHolder ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
@@ -51,8 +53,8 @@ look_in_seeds() {  # a mutation, and the options
     nowait | forever | unread | grants-without-margin | \
       writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
     merges-beside-log | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
-    skips-validation | orders-no-teams | overtakes-* | follows-across-terms | resends-behind-later | batch-overtakes | \
-      releases-apart) runs=('--pipelines --nodes 5 --seeds 1000') ;;
+    skips-validation | orders-no-teams | overtakes-* | resends-behind-later | batch-overtakes)
+      runs=('--pipelines --nodes 5 --seeds 1000') ;;
     runs-before-caught-up) runs=('--model --nodes 3 --seeds 500') ;;
     shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
