@@ -33,7 +33,7 @@ no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](str
 clang-refuses-stable-algorithms%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(stable_sort|stable_partition|inplace_merge)\(
 no-code-for-release-0.3%^(storage|cluster|server)/%-%Release03|release_03|MaySpan\(
 one-way-for-each-command%^(cluster|server)/.*\.(cc|h)$%-%UpdatingKeys|KeyLines|ScriptChain|are_calm|KeepOrderBehind|PendingExec|IsAllWellAtHome|TakeFromStream
-one-place-chooses-the-way%^server/%^server/calls/(call_plan|router|cluster_calls)\.cc%CallWay::
+one-place-chooses-the-way%^server/%^server/calls/(call_plan\.(h|cc)|router\.cc)%CallWay::
 the-row-knows-the-command%^server/%^server/table/%(\.|->)(handler|parse) [=!]= [A-Z]|[cC]ommand(\.|->)(name|group) [=!]=|[cC]ommand [=!]= &k
 no-leftovers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(^|[^A-Za-z_])(TODO|FIXME|XXX|HACK)([^A-Za-z_]|$)
 tests-do-not-sleep%^tests/.*\.(cc|h)$%^tests/(process|bench)/%sleep_for|sleep_until|[^_a-z]u?sleep\(|nanosleep

@@ -151,7 +151,7 @@ size_t Replica::RecordBytes(const KeyRef& ref) {
 uint64_t Replica::VersionOf(const KeyRef& ref) {
   EncodeStoreKey(ref, loaded_.record.store_key);
   const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
-  const bool shows_writes = record && !(pages().has_any() && pages().Find(ref) != nullptr);
+  const bool shows_writes = record && (!pages().has_any() || pages().Find(ref) == nullptr);
   const std::string_view bytes = record ? *record : std::string_view(loaded_.record.store_key);
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(),
                               shows_writes ? 0 : vnodes().LastReceiptOf(PartitionOfKey(ref.key)));

@@ -428,8 +428,7 @@ Topology Halted(const Topology& topology, std::string reason) {
     return move.step == MoveStep::kPrepare && !is_needed;
   });
   // The reason may come from another member, so it is made printable and cut to the allowed length.
-  std::ranges::replace_if(
-      reason, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(reason, [](char c) { return c < ' ' || c > '~'; }, '?');
   reason.resize(std::min(reason.size(), kMaxHaltBytes));
   halted.halt = reason.empty() ? "for no reason that was told" : std::move(reason);
   return halted;

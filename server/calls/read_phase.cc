@@ -94,8 +94,10 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
                                         cluster::PartitionOfKey(ref.key));
   };
   if (!seen.empty() && !std::ranges::all_of(keys, has_seen)) return false;
+  // The second round of a validated read counts keys, and shows its client nothing.
+  const bool only_confirms = options.wants_version && command.gather == Gather::kSum;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
-    if (&command != &kVersions)
+    if (!only_confirms)
       NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
     return parts_.freshness.NoteLocalRead(ref, record, options, now, shown);
   };

@@ -41,8 +41,16 @@ class World {
     setup.config.protected_mode = false;
     setup.config.cluster_move_bandwidth = 0;
     setup.config.checkpoint_interval = 0;
-    setup.moves = options_.moves;
+    // Among members that have joined, one node coordinates several teams.
+    setup.moves = true;
     setup.moves_at_once = cluster::kPartitions;
+    std::vector<cluster::TopologyMember> members;
+    members.reserve(setup.nodes);
+    for (Host host = 0; host < setup.nodes; ++host)
+      members.push_back(
+          {.node = NodeIdOf(host), .address = Cluster::AddressOf(host), .weight = 100});
+    setup.topology =
+        With({.cluster_id = 1, .n = setup.levels.n, .members = {}, .owners = {}}, members);
     return setup;
   }
 

@@ -196,28 +196,27 @@ TEST_F(OverTeams, TheWritesOfAClientThatLeavesStillRun) {
   EXPECT_TRUE(nodes_.at(0).server().parts().cluster_calls->HasDrained());
 }
 
+// A node takes over the team of one that is lost, besides its own.
 TEST(TeamsOfOneHolder, ReleaseTheirEntriesInTheOrderOfThePipeline) {
-  ClusterTester nodes(7);
-  const std::vector<size_t> of_first = nodes.NodesFor("first");
-  const size_t holder = of_first[0];
-  const auto has_other_follower = [&](const std::vector<size_t>& owners) {
-    const auto is_other = [&](size_t node) { return node != of_first[1] && node != of_first[2]; };
-    return owners[0] == holder && (is_other(owners[1]) || is_other(owners[2]));
+  ClusterTester nodes(5);
+  const std::vector<size_t> owners = nodes.NodesFor("first");
+  nodes.CutOff(owners[0]);
+  nodes.Advance(2000 * kMs);
+  const size_t holder = owners[1];
+  std::string second;
+  const auto is_of_other_team = [&](const std::vector<size_t>& others) {
+    return others[0] == holder && others[1] != owners[0] && others[2] != owners[0];
   };
-  std::string second = "second";
-  for (int i = 0; !has_other_follower(nodes.NodesFor(second)); ++i) {
+  for (int i = 0; !is_of_other_team(nodes.NodesFor(second)); second = std::to_string(++i))
     ASSERT_LT(i, 10'000) << "the holder has such a team";
-    second = std::to_string(i);
-  }
-  for (const std::string& key : {std::string("first"), second})
-    nodes.Run(holder, "SET " + key + " old");
-  for (const size_t follower : {of_first[1], of_first[2]}) nodes.Stall(follower);
-  nodes.at(holder).Receive("writer", "SET first new\r\nSET " + second + " new\r\n");
+  ASSERT_EQ(nodes.Run(holder, "MSET first old \"" + second + "\" old"), "OK");
+  nodes.Stall(owners[2]);
+  nodes.at(holder).Receive("writer", "SET first new\r\nSET \"" + second + "\" new\r\n");
   nodes.Settle();
-  nodes.at(holder).Receive("reader", "GET " + second + "\r\n");
+  nodes.at(holder).Receive("reader", "GET \"" + second + "\"\r\n");
   nodes.Advance(10 * kMs);
   EXPECT_EQ(nodes.at(holder).Take("reader"), "");
-  for (const size_t follower : {of_first[1], of_first[2]}) nodes.Resume(follower);
+  nodes.Resume(owners[2]);
   nodes.Advance(10 * kMs);
   EXPECT_EQ(nodes.at(holder).Take("writer"), "+OK\r\n+OK\r\n");
   EXPECT_EQ(nodes.at(holder).Take("reader"), "$3\r\nnew\r\n");
