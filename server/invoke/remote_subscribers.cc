@@ -35,10 +35,14 @@ cluster::Peers& RemoteSubscribers::links() const {
 void RemoteSubscribers::AwaitPeers(Session& session, Now now) {
   if (peers_.empty() || session.exec.is_running) return;
   wants_round_ = true;
-  if (!IsAwaited(round_ + 1)) return;
+  Question<> question(now.monotonic_us + kMostWaitUs);
+  for (const auto& [id, peer] : peers_) {
+    if (IsWorthWaiting(id)) question.Await(id);
+  }
+  if (question.IsOver(now.monotonic_us)) return;
   waits_.push_back({.barrier = {session.id, session.replies.ReserveBarrier()},
                     .round = round_ + 1,
-                    .until_us = now.monotonic_us + kMostWaitUs});
+                    .question = std::move(question)});
 }
 
 size_t RemoteSubscribers::ReceiversElsewhere(Kind kind, std::string_view channel) const {
@@ -133,7 +137,8 @@ bool RemoteSubscribers::IsFull(cluster::NodeId peer) const {
 
 void RemoteSubscribers::PeerUp(cluster::NodeId peer, Now /*now*/) {
   if (!links().health().IsLinked(peer)) return;
-  peers_.insert_or_assign(peer, Peer{.known_round = round_});
+  peers_.insert_or_assign(peer, Peer{});
+  Confirm(peer, round_);
   std::vector<cluster::TellSubscribers::Count> counts;
   for (const Kind kind : {Kind::kChannel, Kind::kPattern, Kind::kShard}) {
     for (const auto& [name, subscribers] : told_counts_.names(kind))
@@ -166,9 +171,8 @@ void RemoteSubscribers::On(cluster::NodeId from, const cluster::TellSubscribers&
 void RemoteSubscribers::On(cluster::NodeId from, const cluster::SubscribersKnown& known, Now now) {
   const auto found = peers_.find(from);
   if (found == peers_.end() || known.round > round_) return;
-  Peer& peer = found->second;
-  peer.known_round = std::max(peer.known_round, known.round);
-  if (peer.known_round == round_) peer.is_late = false;
+  if (known.round == round_) found->second.is_late = false;
+  Confirm(from, known.round);
   EndWaits(now);
 }
 
@@ -223,24 +227,26 @@ void RemoteSubscribers::Tell(cluster::NodeId peer, Counts counts, uint64_t round
 
 int64_t RemoteSubscribers::NextDeadline() const {
   if (HasNews()) return 0;  // a client has disconnected after the end of the last turn
-  return waits_.empty() ? INT64_MAX : waits_.front().until_us;
+  return waits_.empty() ? INT64_MAX : waits_.front().question.until_us();
 }
 
-// Whether a peer that is worth waiting for has yet to confirm the round.
-bool RemoteSubscribers::IsAwaited(uint64_t round) const {
-  return std::ranges::any_of(peers_, [&](const auto& each) {
-    const auto& [id, peer] = each;
-    return peer.known_round < round && !peer.is_late && links().IsHealthy(id);
-  });
+bool RemoteSubscribers::IsWorthWaiting(cluster::NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && !found->second.is_late && links().IsHealthy(peer);
+}
+
+// Notes that the peer knows all changes up to this round.
+void RemoteSubscribers::Confirm(cluster::NodeId peer, uint64_t round) {
+  for (auto wait = waits_.begin(); wait != waits_.end() && wait->round <= round; ++wait)
+    wait->question.Take(peer);
 }
 
 void RemoteSubscribers::EndWaits(Now now) {
   for (; !waits_.empty(); waits_.pop_front()) {
-    const Wait& wait = waits_.front();
-    if (now.monotonic_us >= wait.until_us) {
-      for (auto& [id, peer] : peers_) peer.is_late = peer.is_late || peer.known_round < wait.round;
-    }
-    if (IsAwaited(wait.round)) return;
+    Wait& wait = waits_.front();
+    wait.question.GiveUp([this](cluster::NodeId peer) { return !IsWorthWaiting(peer); });
+    if (!wait.question.IsOver(now.monotonic_us)) return;
+    for (const cluster::NodeId peer : wait.question.awaited()) peers_.at(peer).is_late = true;
     cluster_->LiftBarrier(wait.barrier, now);
   }
 }

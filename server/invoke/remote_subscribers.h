@@ -23,6 +23,7 @@
 #include "server/invoke/space_limits.h"
 #include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
+#include "server/peers/question.h"
 
 namespace cartwheel::server {
 
@@ -93,13 +94,12 @@ class RemoteSubscribers final : public TurnPart {
     bool tracks = false;
     bool is_full = false;
     std::optional<int64_t> slow_us{};
-    uint64_t known_round = 0;
     bool is_late = false;  // it has let a wait run out, so clients do not wait for it
   };
   struct Wait {
     ReplyPlace barrier;
     uint64_t round = 0;
-    int64_t until_us = 0;
+    Question<> question;
   };
 
   cluster::Peers& links() const;
@@ -107,7 +107,8 @@ class RemoteSubscribers final : public TurnPart {
   void NoteInterestInKeys();
   bool HasNews() const;
   void Tell(cluster::NodeId peer, Counts counts, uint64_t round);
-  bool IsAwaited(uint64_t round) const;
+  bool IsWorthWaiting(cluster::NodeId peer) const;
+  void Confirm(cluster::NodeId peer, uint64_t round);
   void EndWaits(Now now);
 
   const Config& config_;

@@ -14,24 +14,20 @@ constexpr size_t kMostSearches = 1024;
 ScriptSearch::State ScriptSearch::Look(const std::string& name, cluster::Peers& peers,
                                        int64_t now_us) {
   const auto found = searches_.find(name);
-  if (found != searches_.end() && now_us < found->second.until_us + kRememberedUs) {
-    const Search& search = found->second;
-    return search.awaited.empty() || now_us >= search.until_us ? State::kNowhere : State::kAsked;
-  }
+  if (found != searches_.end() && now_us < found->second.until_us() + kRememberedUs)
+    return found->second.IsOver(now_us) ? State::kNowhere : State::kAsked;
   Forget(now_us);
   if (searches_.size() >= kMostSearches) return State::kNowhere;
-  Search search{.until_us = now_us + kAnswersWithinUs, .awaited = {}};
+  Question<>& search = searches_[name] = Question(now_us + kAnswersWithinUs);
   for (const cluster::NodeId node : peers.Healthy()) {
-    if (peers.SendAnyway(node, cluster::AskScript{.name = name})) search.awaited.insert(node);
+    if (peers.SendAnyway(node, cluster::AskScript{.name = name})) search.Await(node);
   }
-  const bool asks = !search.awaited.empty();
-  searches_.insert_or_assign(name, std::move(search));
-  return asks ? State::kAsked : State::kNowhere;
+  return search.IsOver(now_us) ? State::kNowhere : State::kAsked;
 }
 
 void ScriptSearch::Forget(int64_t now_us) {
   std::erase_if(searches_, [now_us](const auto& search) {
-    return now_us >= search.second.until_us + kRememberedUs;
+    return now_us >= search.second.until_us() + kRememberedUs;
   });
 }
 
@@ -42,13 +38,13 @@ bool ScriptSearch::On(cluster::NodeId from, const cluster::TellScript& message) 
     searches_.erase(found);
     return true;
   }
-  return found->second.awaited.erase(from) > 0 && found->second.awaited.empty();
+  return found->second.Take(from) && found->second.awaited().empty();
 }
 
 int64_t ScriptSearch::NextDeadline(int64_t now_us) const {
   int64_t next = INT64_MAX;
   for (const auto& [name, search] : searches_) {
-    if (!search.awaited.empty() && search.until_us > now_us) next = std::min(next, search.until_us);
+    if (!search.IsOver(now_us)) next = std::min(next, search.until_us());
   }
   return next;
 }

@@ -7,12 +7,12 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 
 #include "cluster/members/peers.h"
 #include "cluster/wire/message.h"
+#include "server/peers/question.h"
 
 namespace cartwheel::server {
 
@@ -29,14 +29,9 @@ class ScriptSearch {
   int64_t NextDeadline(int64_t now_us) const;
 
  private:
-  struct Search {
-    int64_t until_us = 0;
-    std::set<cluster::NodeId> awaited;
-  };
-
   void Forget(int64_t now_us);
 
-  std::map<std::string, Search, std::less<>> searches_;
+  std::map<std::string, Question<>, std::less<>> searches_;
 };
 
 }  // namespace cartwheel::server

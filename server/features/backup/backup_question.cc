@@ -19,8 +19,7 @@ std::optional<cluster::NodeId> WriterOfBackups(const Member& member) {
 
 const std::optional<std::string>& BackupQuestion::Work(int64_t now_us) {
   for (const auto& [from, message] : mailbox_.Take()) {
-    if (from.node != asked_) continue;
-    asked_.reset();
+    if (!question_.Take(from.node)) continue;
     if (const auto* const answer = std::get_if<BackupAnswer>(&message)) {
       outcome_ = answer->error;
       moment_ms_ = answer->moment_ms;
@@ -29,9 +28,11 @@ const std::optional<std::string>& BackupQuestion::Work(int64_t now_us) {
   if (outcome_) return outcome_;
   const auto writer = WriterOfBackups(member_);
   if (!writer) return outcome_ = "this node reaches no member of the home region";
-  if (now_us >= until_us_) return outcome_ = "the writer of the backups does not answer";
-  if (std::exchange(asked_, writer) != writer)
-    mailbox_.Send({*writer, kMailboxOfBackups}, AskBackup{occasion_});
+  question_.GiveUp([&](cluster::NodeId asked) { return asked != *writer; });
+  const bool is_asked = !question_.awaited().empty();
+  question_.Await(*writer);
+  if (question_.IsOver(now_us)) return outcome_ = "the writer of the backups does not answer";
+  if (!is_asked) mailbox_.Send({*writer, kMailboxOfBackups}, AskBackup{occasion_});
   return outcome_;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "server/features/moment/mailbox.h"
+#include "server/peers/question.h"
 
 namespace cartwheel::server {
 
@@ -17,7 +18,7 @@ class BackupQuestion {
  public:
   // `post` must outlive this object.
   BackupQuestion(PostOffice& post, Occasion occasion, int64_t until_us)
-      : member_(post.member()), mailbox_(post), occasion_(occasion), until_us_(until_us) {}
+      : member_(post.member()), mailbox_(post), occasion_(occasion), question_(until_us) {}
 
   // The first call asks, and so does one after the writer has changed. Returns nullopt until it is
   // over; then why it has failed, or "".
@@ -29,8 +30,7 @@ class BackupQuestion {
   const Member& member_;
   Mailbox mailbox_;
   Occasion occasion_;
-  int64_t until_us_;
-  std::optional<cluster::NodeId> asked_;
+  Question<> question_;
   std::optional<std::string> outcome_;
   int64_t moment_ms_ = 0;
 };

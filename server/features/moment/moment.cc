@@ -69,20 +69,18 @@ std::string Moment::Continue(Now now) {
     if (answer == nullptr || !answer->refusal.empty())
       return NameOfNode(post_.member(), from.node) + ' ' +
              (answer == nullptr ? "is lost" : answer->refusal);
-    if (step_ == kResume) frozen_[from.node] = std::move(answer->partitions);
-    awaited_.erase(from.node);
+    question_.Take(from.node, std::move(answer->partitions));
   }
-  if (!awaited_.empty())
-    return now.monotonic_us < due_us_
-               ? ""
-               : NameOfNode(post_.member(), *awaited_.begin()) + " does not answer";
+  if (!question_.IsOver(now.monotonic_us)) return "";
+  if (!question_.awaited().empty())
+    return NameOfNode(post_.member(), *question_.awaited().begin()) + " does not answer";
   if (step_ == kResume) return End();
   AskAll({.kind = step_ == kHold ? kFreeze : kResume});
   return "";
 }
 
 std::string Moment::End() {
-  auto sources = FindSources(std::exchange(frozen_, {}), LeastOwners(post_.member()));
+  auto sources = FindSources(question_.TakeAnswers(), LeastOwners(post_.member()));
   if (!sources) return sources.error();
   sources_ = *std::move(sources);
   for (const auto& [node, source] : sources_)
@@ -94,14 +92,16 @@ std::string Moment::End() {
 
 void Moment::AskAll(const MomentStep& step) {
   step_ = step.kind;
-  awaited_ = {nodes_.begin(), nodes_.end()};
-  for (const cluster::NodeId node : nodes_) mailbox_->Send({node, kMailboxOfMoments}, step);
+  question_ = decltype(question_)(due_us_);
+  for (const cluster::NodeId node : nodes_) {
+    question_.Await(node);
+    mailbox_->Send({node, kMailboxOfMoments}, step);
+  }
 }
 
 void Moment::Release() {
   if (mailbox_) AskAll({.kind = MomentStep::Kind::kRelease});
   mailbox_.reset();
-  frozen_.clear();
 }
 
 }  // namespace cartwheel::server

@@ -4,12 +4,12 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "server/features/moment/mailbox.h"
 #include "server/features/moment/moment_sources.h"
+#include "server/peers/question.h"
 #include "server/text/now.h"
 
 namespace cartwheel::server {
@@ -49,8 +49,7 @@ class Moment {
   std::optional<Mailbox> mailbox_;  // each attempt has its own
   MomentStep::Kind step_ = MomentStep::Kind::kHold;
   std::vector<cluster::NodeId> nodes_;
-  std::set<cluster::NodeId> awaited_;
-  FrozenByNode frozen_;
+  Question<FrozenByNode::mapped_type> question_;  // of `step_`
   MomentSources sources_;
 };
 

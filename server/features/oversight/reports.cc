@@ -41,21 +41,23 @@ void Reports::Begin(Round round, ReportRequest request, Now now) {
   if (request.kind == ReportRequest::kSetOptions)
     shared_.NoteSet(std::vector<std::string_view>(request.words.begin(), request.words.end()), now);
   if (!round.replier) activity_[member_.self()] = own;
+  round.question = Question<Report>(now.monotonic_us + kPatienceUs);
   if (member_.has_peers()) {
     const cluster::Node& node = member_.node();
     const std::string talk = EncodeTalk(request);
     for (const cluster::Member& each : node.ring().members()) {
       if (each.node == node.self() || each.gone) continue;
       round.reports[each.node].error = kNoAnswer;
-      if (node.peers().IsHealthy(each.node) && member_.Tell(each.node, talk)) ++round.awaited;
+      if (node.peers().IsHealthy(each.node) && member_.Tell(each.node, talk))
+        round.question.Await(each.node);
     }
   }
-  round.until_us = now.monotonic_us + kPatienceUs;
-  round.awaited == 0 ? End(std::move(round), now)
-                     : void(rounds_.emplace(request.id, std::move(round)));
+  round.question.IsOver(now.monotonic_us) ? End(std::move(round), now)
+                                          : void(rounds_.emplace(request.id, std::move(round)));
 }
 
 void Reports::End(Round round, Now now) {
+  for (auto& [node, report] : round.question.TakeAnswers()) round.reports[node] = std::move(report);
   if (!round.replier) return void(activity_ = std::move(round.reports));
   const Session* const session = round.caller.Find(clients_);
   if (session == nullptr) return;
@@ -74,14 +76,13 @@ void Reports::On(cluster::NodeId peer, const ReportRequest& request, Now now) {
 void Reports::On(cluster::NodeId peer, Report report, Now now) {
   const auto round = rounds_.find(report.id);
   if (round == rounds_.end()) return;
-  const auto place = round->second.reports.find(peer);
-  if (place == round->second.reports.end() || place->second.error != kNoAnswer) return;
-  place->second = std::move(report);
-  if (--round->second.awaited == 0) End(std::move(rounds_.extract(round).mapped()), now);
+  round->second.question.Take(peer, std::move(report));
+  if (round->second.question.IsOver(now.monotonic_us))
+    End(std::move(rounds_.extract(round).mapped()), now);
 }
 
 void Reports::Inspect(Now now) {
-  while (!rounds_.empty() && rounds_.begin()->second.until_us <= now.monotonic_us)
+  while (!rounds_.empty() && rounds_.begin()->second.question.IsOver(now.monotonic_us))
     End(std::move(rounds_.extract(rounds_.begin()).mapped()), now);
 }
 

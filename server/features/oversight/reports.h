@@ -14,6 +14,7 @@
 #include "server/features/options/option_changes.h"
 #include "server/features/options/shared_options.h"
 #include "server/invoke/turn_part.h"
+#include "server/peers/question.h"
 #include "server/stats/report_talk.h"
 
 namespace cartwheel::server {
@@ -53,8 +54,7 @@ class Reports final : public TurnPart {
     Caller caller{};
     Replier replier{};  // is empty for the console
     ByNode reports{};
-    size_t awaited = 0;
-    int64_t until_us = 0;
+    Question<Report> question{};
   };
 
   void Begin(Round round, ReportRequest request, Now now);
