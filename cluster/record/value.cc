@@ -29,6 +29,12 @@ Change Change::PutSparse(std::string table, ExpireAt expire_at) {
   return change;
 }
 
+Change Change::Sibling(Change put, Hlc time) {
+  put.kind_ = Kind::kSibling;
+  put.delta_ = static_cast<int64_t>(time.bits);
+  return put;
+}
+
 Change Change::Splice(Splices splices, ExpireAt expire_at, Type type) {
   Change change;
   change.type_ = type;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/record/elements_change.h"
+#include "cluster/record/hlc.h"
 #include "cluster/record/splices.h"
 #include "cluster/record/type.h"
 
@@ -51,12 +52,15 @@ class Change {
     kExpire,    // the value stays, its expiry becomes `expire_at`
     kAdd,       // the integer that it is, or 0, becomes larger by `delta`; its expiry stays
     kElements,  // elements come and go in the collection that it is, or becomes
+    kSibling,   // it gets a version of `type`, `bytes` and `expire_at` that was written at `time`
   };
 
   Change() = default;
   static Change Put(std::string_view borrowed, ExpireAt expire_at, Type type = Type::kString);
   static Change PutOwned(std::string bytes, ExpireAt expire_at, Type type = Type::kString);
   static Change PutSparse(std::string table, ExpireAt expire_at);
+  // `put` becomes a sibling beside the key's value. An earlier `time` keeps it hidden.
+  static Change Sibling(Change put, Hlc time);
   static Change Splice(Splices splices, ExpireAt expire_at, Type type = Type::kString);
   static Change Delete();
   // A deletion that no client has asked for: the last item has gone, or the key has expired.
@@ -81,6 +85,7 @@ class Change {
            (kind_ == Kind::kElements && elements_->replaces);
   }
   int64_t delta() const { return delta_; }
+  Hlc time() const { return {static_cast<uint64_t>(delta_)}; }
   const ElementsChange& elements() const { return *elements_; }
   ElementsChange& elements() { return *elements_; }
   ElementsChange TakeElements() { return std::move(*elements_); }
@@ -93,7 +98,7 @@ class Change {
   bool is_sparse_ = false;
   bool vanishes_ = false;
   ExpireAt expire_at_ = kNoExpiry;
-  int64_t delta_ = 0;
+  int64_t delta_ = 0;  // also holds the time of a sibling
   std::string_view borrowed_;
   std::string owned_;
   std::unique_ptr<ElementsChange> elements_;

@@ -116,8 +116,9 @@ void KeyWriter::FollowEra(const Change& change, const Before& before) {
 
 // Retracts (retraction.h) the values that Supersede is going to remove, so that a concurrent change
 // of their expiry cannot bring them back. Fields of a hash are retracted only while owners are cut
-// off.
-void KeyWriter::RetractAll(const Seen* seen) {
+// off. When a hash `vanishes`, no client has deleted its expired fields, so a renewal may save
+// them.
+void KeyWriter::RetractAll(const Seen* seen, bool vanishes) {
   Container& container = record_.container;
   const auto goes = [seen](Dot dot) { return seen == nullptr || seen->context.Covers(dot); };
   for (const Version& version : container.versions) {
@@ -125,7 +126,9 @@ void KeyWriter::RetractAll(const Seen* seen) {
   }
   if (options_.rivals != Rivals::kUnheard) return;
   for (const Element& field : container.elements) {
-    if (field.type == Type::kHash && goes(field.dot)) Retract(container.context, field);
+    if (field.type == Type::kHash && goes(field.dot) &&
+        !(vanishes && IsExpired(field.expire_at, options_.now_ms)))
+      Retract(container.context, field);
   }
 }
 
@@ -143,6 +146,17 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
       Supersede(seen);
       PutValue(change.type(), change.bytes(), change.is_sparse(), change.expire_at());
       break;
+    case Change::Kind::kSibling: {
+      const Dot dot = Mint();
+      Put(record_.container, {.dot = dot,
+                              .value_dot = dot,
+                              .hlc = change.time(),
+                              .type = change.type(),
+                              .is_sparse = change.is_sparse(),
+                              .expire_at = change.expire_at(),
+                              .bytes = change.bytes()});
+      break;
+    }
     case Change::Kind::kExpire:
       if (record_.bytes > 4 * pages_.page_bytes() && record_.container.versions.size() == 1)
         replaced = record_.container.versions[0];
@@ -156,7 +170,8 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
       Increment(record_.container, Mint(), change.delta());
       break;
     case Change::Kind::kDelete:
-      if (options_.rivals != Rivals::kNone && shown && !spares_hidden_) RetractAll(seen);
+      if (options_.rivals != Rivals::kNone && shown && !spares_hidden_)
+        RetractAll(seen, change.vanishes());
       return Delete();
     case Change::Kind::kElements: return ChangeElements(change.elements());
     case Change::Kind::kSplice:  // Make has turned it into a kPut
@@ -302,7 +317,7 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   items_.Change(record_, change, TimeOfWrite(), is_as_read_);
   // The change has not replaced items that its writer did not see, so an item may have siblings
   // now.
-  if (seen != nullptr || spares_hidden_) NoteSiblings(container);
+  if (seen != nullptr || spares_hidden_ || change.has_siblings) NoteSiblings(container);
   if (pages_.NeedsPages(record_)) {
     items_.Split(record_);
     return CopyPaged(nullptr);

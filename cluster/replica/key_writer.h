@@ -29,7 +29,7 @@ class KeyWriter {
 
  private:
   void FollowEra(const Change& change, const Before& before);
-  void RetractAll(const Seen* seen);
+  void RetractAll(const Seen* seen, bool vanishes = false);
   void WriteRecord(const Change& change, std::optional<Type> shown);
   bool SplicesInPlace(const Change& change, const Before& before);
   void Delete();

@@ -19,7 +19,7 @@ void ExpiryField(auto& io, auto& expire_at) {
 
 void ElementsFields(auto& io, auto& change) {
   io.U8(change.type).Require(std::ranges::count(kCollectionTypes, change.type) == 1);
-  ExpiryField(io.Bits(change.replaces), change.expire_at);
+  ExpiryField(io.Bits(change.replaces, change.has_siblings), change.expire_at);
   io.ListOf(change.dropped, [&](auto& dot) { io.Value(dot); });
   io.List(change.dropped_at).Require(change.dropped.size() == change.dropped_at.size());
   io.ListOf(change.trimmed, [&](auto& range) {
@@ -50,6 +50,7 @@ void PutChange(const Change& change, MessageWriter& out) {
   switch (change.kind()) {
     using enum Change::Kind;
     case kPut: return void(out.Bytes(change.bytes()));
+    case kSibling: return void(out.Bytes(change.bytes()).Varint(change.time().bits));
     case kAdd: return void(out.Varint(change.delta()));
     case kElements: return ElementsFields(out, change.elements());
     case kSplice: {
@@ -76,11 +77,16 @@ Change TakeChange(MessageReader& in) {
     case kNone: return {};
     case kDelete: return vanishes ? Change::Vanish() : Change::Delete();
     case kExpire: return Change::Expire(expire_at);
-    case kPut: {
+    case kPut:
+    case kSibling: {
       std::string_view bytes;
       in.Bytes(bytes);
-      return is_sparse ? Change::PutSparse(std::string(bytes), expire_at)
-                       : Change::Put(bytes, expire_at, type);
+      Change put = is_sparse ? Change::PutSparse(std::string(bytes), expire_at)
+                             : Change::Put(bytes, expire_at, type);
+      if (kind == kPut) return put;
+      Hlc time;
+      in.Varint(time.bits);
+      return Change::Sibling(std::move(put), time);
     }
     case kAdd: {
       int64_t delta = 0;

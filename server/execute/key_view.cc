@@ -255,6 +255,7 @@ void KeyView::Make(Entry& entry, cluster::Change change, int64_t now_ms) {
       return;
     case kExpire: return Expire(entry, change.expire_at());
     case kAdd: return Add(entry, change.delta(), now_ms);
+    case kSibling: return entry.changes.push_back(std::move(change));
     case kElements: return ChangeElements(entry, std::move(change), now_ms);
   }
 }

@@ -68,7 +68,8 @@ const std::vector<RegionLedger::Kind>& RegionLedger::Kinds() {
 // ---- commands
 
 RegionLedger::Command RegionLedger::Next(size_t region) {
-  const uint64_t dice = random_.Below(140);
+  const uint64_t dice = random_.Below(165);
+  if (dice >= 140) return ExpireField(region);
   if (dice < 15) return ChangeString(region);
   if (dice < 55 || dice >= 100) return ChangeCollection(region);
   if (dice < 75) return Increment(region);
@@ -123,6 +124,32 @@ RegionLedger::Command RegionLedger::ChangeCollection(size_t region) {
     return Remove(there->second, region, WithItem(kind.remove, there->first));
   const std::string name = NewName();
   return Add(items[name], region, WithItem(kind.add, name));
+}
+
+// Fields begin with a short life. One that a client has renewed in time has to stay, whichever
+// region is the home when its first expiry comes.
+RegionLedger::Command RegionLedger::ExpireField(size_t region) {
+  Items& fields = collections_["fields"];
+  const std::string key = "fields" + std::to_string(random_.Below(2));
+  const std::string name = newest_fields_[key];
+  if (name.empty() || fields[name].is_busy || random_.Percent(40)) {
+    const std::string fresh = newest_fields_[key] = key + NewName();
+    Item& item = fields[fresh];
+    return {{"HSETEX", key, "PX", std::to_string(200 + random_.Below(3000)), "FIELDS", "1", fresh,
+             "of" + fresh},
+            Needs::kOwnRegion,
+            [&item](const resp::Reply&) { item.is_busy = false; }};
+  }
+  Item& item = fields[name];
+  item.is_busy = true;
+  return {
+      random_.Percent(50) ? Words{"HPERSIST", key, "FIELDS", "1", name}
+                          : Words{"HEXPIRE", key, "100000", "FIELDS", "1", name},
+      Needs::kOwnRegion, [&item, region](const resp::Reply& reply) {
+        item.is_busy = false;
+        if (!reply.elements.empty() && reply.elements[0].integer == 1 && item.fate != Fate::kThere)
+          item = {.fate = Fate::kThere, .region = region, .is_busy = false};
+      }};
 }
 
 RegionLedger::Command RegionLedger::Increment(size_t region) {
@@ -200,6 +227,7 @@ Violations RegionLedger::CheckKeys(Caller& caller) const {
       found.push_back({"G3 what was deleted stays deleted", key, ToString(reply)});
   }
   for (const Kind& kind : Kinds()) CheckCollection(kind, caller, found);
+  CheckFields(caller, found);
   for (const auto& [read, count] : counts_) {
     const resp::Reply reply = ReadAlone(caller, read);
     int64_t shown = 0;
@@ -230,6 +258,21 @@ void RegionLedger::CheckCollection(const Kind& kind, Caller& caller, Violations&
     if (times > 0 || item.fate != Fate::kThere) continue;
     if (may_miss == 0) found.push_back({"G2 no acknowledged write is lost", kind.key, name});
     if (may_miss > 0) --may_miss;
+  }
+}
+
+void RegionLedger::CheckFields(Caller& caller, Violations& found) const {
+  const auto fields = collections_.find("fields");
+  if (fields == collections_.end()) return;
+  std::map<std::string, std::string> shown;
+  for (const auto& [key, newest] : newest_fields_) {
+    const std::vector<resp::Reply> all = ReadAlone(caller, {"HGETALL", key}).elements;
+    for (size_t i = 0; i + 1 < all.size(); i += 2) shown[all[i].text] = all[i + 1].text;
+  }
+  for (const auto& [name, item] : fields->second) {
+    const auto value = shown.find(name);
+    if (value == shown.end() ? item.fate == Fate::kThere : value->second != "of" + name)
+      found.push_back({"G2 a field that was renewed stays as it is", "fields", name});
   }
 }
 

@@ -63,18 +63,21 @@ class RegionLedger {
   Command Remove(Item& item, size_t region, Caller::Words words);
   Command ChangeString(size_t region);
   Command ChangeCollection(size_t region);
+  Command ExpireField(size_t region);
   Command Increment(size_t region);
   Command Pop();
   Command Lock();
   Items::iterator AnyThere(Items& items);
   void CheckCollection(const Kind& kind, Caller& caller, Violations& found) const;
+  void CheckFields(Caller& caller, Violations& found) const;
   void CheckFilter(const Kind& kind, Caller& caller, Violations& found) const;
 
   Random random_;
   int64_t order_ = 0;
   Items strings_;
   std::map<std::string, Items> collections_;
-  std::map<Caller::Words, Count> counts_;  // by the command that reads it
+  std::map<std::string, std::string> newest_fields_;  // by key; a field begins with its key
+  std::map<Caller::Words, Count> counts_;             // by the command that reads it
   size_t uncertain_pops_ = 0;
   std::vector<std::vector<LockCall>> locks_{1};
   std::string last_value_ = "none";

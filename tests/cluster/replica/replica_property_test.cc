@@ -92,6 +92,7 @@ void LoneReplicaProperty::Write(KeptReplica& store, const Change& change) {
       break;
     case Change::Kind::kElements:  // collections_test.cc
     case Change::Kind::kSplice:    // long_strings_test.cc
+    case Change::Kind::kSibling:   // tag_work_test.cc
     case Change::Kind::kNone: break;
   }
   EXPECT_EQ(store.Write({database, key}, change, now_), changed);

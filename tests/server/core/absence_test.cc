@@ -226,6 +226,25 @@ TEST_F(AbsenceAmongFive, StandInsKeepTheOnlyCopies) {
     EXPECT_EQ(At(owner).server().parts().replica.counts(0).keys, 30U);
 }
 
+class CutAmongFive : public Absence {
+ protected:
+  CutAmongFive() : Absence(5, 1 << 20) {}
+};
+
+TEST_F(CutAmongFive, ARenewedFieldOutlastsAHashThatHasVanishedOnTheOtherSide) {
+  Run(0, "HSETEX k EX 5 FIELDS 1 renewed v");
+  for (const size_t larger : {0, 1, 4}) {
+    for (const size_t smaller : {2, 3}) cluster_.Cut(nodes_[larger], nodes_[smaller]);
+  }
+  cluster_.Advance(kSecond);
+  ASSERT_EQ(Run(2, "DYN.QUORUM R 1 HPERSIST k FIELDS 1 renewed"), "1) (integer) 1");
+  cluster_.Advance(kForgotten);
+  ASSERT_EQ(Run(0, "EXISTS k"), "(integer) 0");
+  cluster_.HealAll();
+  cluster_.Advance(3 * kForgotten);
+  EXPECT_EQ(Run(0, "HGET k renewed"), "\"v\"");
+}
+
 // Node 2 is back and rebuilds, with sets that the other owners have deleted and forgotten. The
 // parameter says whether node 1 is lost, so that a read needs the answer of node 2 for R.
 class OldCopies : public Absence, public testing::WithParamInterface<bool> {
