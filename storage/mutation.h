@@ -163,6 +163,7 @@ enum class Mutation : uint8_t {
   kResendsBehindLater,      // E9: a call goes again though a later one may have run
   kBatchOvertakes,          // E9: a batch begins while calls are under way
   kReleasesApart,           // E9: the teams of one holder release in any order
+  kPassesFlush,             // the intent of a flush holds no key
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -316,6 +317,7 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "resends-behind-later",
     "batch-overtakes",
     "releases-apart",
+    "passes-flush",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

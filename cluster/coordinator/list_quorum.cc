@@ -57,7 +57,9 @@ void ListQuorum::Answered(NodeId node, Answer answer, int64_t) {
   const auto asked = std::ranges::find(asked_, node, &Asked::node);
   if (IsOver() || asked == asked_.end() || !asked->waiting) return;
   asked->waiting = false;
-  asked->answer = std::move(answer);
+  const bool is_left_out = answer.is_flushing && levels_.pr > 0;
+  has_met_flush_ |= is_left_out;
+  if (!is_left_out) asked->answer = std::move(answer);
   Advance();
 }
 
@@ -172,6 +174,25 @@ bool ListQuorum::AllOwnersList(Partition partition, std::span<const NodeId> list
     ++complete;
   }
   return complete >= levels_.r;
+}
+
+bool ListQuorum::CoversEvenly() const {
+  const auto is_counted = [this](NodeId holder) {
+    const auto asked = std::ranges::find(asked_, holder, &Asked::node);
+    return asked != asked_.end() && asked->answer && asked->answer->complete;
+  };
+  const auto of_first = std::ranges::count_if(ring_.HoldersOf(0), is_counted);
+  for (Partition i = 0; i < kPartitions; ++i) {
+    if (ring_.IsMovingAnywhere(i) ||
+        std::ranges::count_if(ring_.HoldersOf(i), is_counted) != of_first)
+      return false;
+  }
+  return of_first > 0;
+}
+
+bool ListQuorum::HaveAllLeases() const {
+  return std::ranges::all_of(
+      asked_, [](const Asked& asked) { return !asked.answer || asked.answer->has_leases; });
 }
 
 // The estimate leaves out the keys of each partition of which no owner has answered.

@@ -36,6 +36,8 @@ class ListQuorum {
     KeyPage page;
     bool complete = true;        // the node is not rebuilding any partition that the page covers
     uint64_t database_keys = 0;  // how many keys the node has in the whole database
+    bool is_flushing = false;    // the answer may show a part of a flush, and PR does not count it
+    bool has_leases = false;     // as in KeyList
   };
   struct Key {
     std::string key;
@@ -68,6 +70,9 @@ class ListQuorum {
   const std::optional<ReadOutcome>& outcome() const { return outcome_; }
   bool IsOver() const { return outcome_.has_value(); }
 
+  // Whether an answer was left out because of a flush. A listing that has failed may succeed later.
+  bool has_met_flush() const { return has_met_flush_; }
+
   // The keys of the page, in the order of the store. The page ends before next(), where the next
   // page begins. Both are valid only if the outcome is kAnswered.
   const std::vector<Key>& keys() const { return keys_; }
@@ -76,6 +81,10 @@ class ListQuorum {
   // the nodes that do not rebuild, scaled by how many partitions these nodes own. The number is
   // exact if the replicas are equal and all nodes answer.
   uint64_t database_keys() const { return database_keys_; }
+  // Whether that number needs no scaling, since each partition is in as many complete answers.
+  bool CoversEvenly() const;
+  // Whether the count of each answer has every acknowledged key.
+  bool HaveAllLeases() const;
 
  private:
   struct Asked {
@@ -98,6 +107,7 @@ class ListQuorum {
   int64_t patient_until_us_;
   int64_t deadline_us_;
   bool hurries_ = false;  // patient_until_us_ has passed, so enough answers end the listing
+  bool has_met_flush_ = false;
   std::vector<Asked> asked_;
   std::optional<ReadOutcome> outcome_;
   std::vector<Key> keys_;

@@ -7,6 +7,22 @@
 #include "cluster/base/slot.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+// A stand-in and a former owner count such records too.
+bool HasRecordsOfOthers(Replica& store) {
+  if (store.records().bytes_for_others() == 0) return false;
+  for (Partition partition = 0; partition < kPartitions; ++partition) {
+    if (store.Owns(partition)) continue;
+    const auto found = store.reader().NextWithRecords(partition);
+    if (!found) return false;
+    if (!store.Owns(*found)) return true;
+    partition = *found;
+  }
+  return false;
+}
+
+}  // namespace
 
 RequestId Listings::Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
                           const Levels& levels, Time now) {
@@ -66,10 +82,15 @@ ListQuorum::Answer Listings::Answer(const ListKeys& asked, Time now) const {
   answer.page = store.List(asked.database, asked.from, asked.until,
                            std::min(asked.count, kMostKeys), now.unix_ms);
   answer.database_keys = store.counts(asked.database).keys;
+  answer.is_flushing = store.block_records().flushing()[asked.database];
   // A `count` of 0 asks only for the number of keys, as DBSIZE does. Expired keys are left out of
   // that number: they stay stored for about a second, and FLUSHDB does not delete them.
-  if (asked.count == 0)
+  if (asked.count == 0) {
     answer.database_keys -= store.reaper().CountExpired(asked.database, now.unix_ms);
+    answer.has_leases = context_.peers.version().AllSpeak(kExactProtocol) &&
+                        leases_.HasAll(now.monotonic_us) &&
+                        (answer.database_keys == 0 || !HasRecordsOfOthers(store));
+  }
   const Partition last = PartitionOf(SlotAt(std::max(answer.page.next, asked.from + 1) - 1));
   for (Partition at = PartitionOf(SlotAt(asked.from)); at <= last; ++at) {
     const bool rebuilds = context_.ring.Owns(context_.self, at) && !store.IsComplete(at);
@@ -95,7 +116,9 @@ void Listings::On(NodeId from, const ListKeys& message, Time now) {
                                     .complete = answer.complete,
                                     .database_keys = answer.database_keys,
                                     .next = answer.page.next,
-                                    .keys = {keys.begin(), keys.end()}});
+                                    .keys = {keys.begin(), keys.end()},
+                                    .is_flushing = answer.is_flushing,
+                                    .has_leases = answer.has_leases});
 }
 
 void Listings::On(NodeId from, const KeyList& message, Time now) {
@@ -106,7 +129,9 @@ void Listings::On(NodeId from, const KeyList& message, Time now) {
       from,
       {.page = {.next = message.next, .keys = {message.keys.begin(), message.keys.end()}},
        .complete = message.complete,
-       .database_keys = message.database_keys},
+       .database_keys = message.database_keys,
+       .is_flushing = message.is_flushing,
+       .has_leases = message.has_leases},
       now.monotonic_us);
   Pump(*request);
 }

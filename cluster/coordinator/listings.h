@@ -9,6 +9,7 @@
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/list_quorum.h"
 #include "cluster/coordinator/node_context.h"
+#include "cluster/coordinator/read_leases.h"
 #include "cluster/coordinator/request_table.h"
 #include "cluster/coordinator/routing.h"
 
@@ -24,8 +25,8 @@ class Listings {
  public:
   // Everything that the arguments refer to must outlive this object.
   Listings(const NodeContext& context, const Routing& routing, EpochGate& epochs,
-           const ReadQuorum::Options& options)
-      : context_(context), routing_(routing), epochs_(epochs), options_(options) {}
+           ReadLeases& leases, const ReadQuorum::Options& options)
+      : context_(context), routing_(routing), epochs_(epochs), leases_(leases), options_(options) {}
 
   // Begins a listing. Node::BeginList describes the arguments.
   RequestId Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
@@ -65,6 +66,7 @@ class Listings {
   NodeContext context_;
   const Routing& routing_;
   EpochGate& epochs_;
+  ReadLeases& leases_;
   ReadQuorum::Options options_;
   RequestTable<Request> table_;
   // The listings whose answer from this node may show changes that this turn has not committed yet.

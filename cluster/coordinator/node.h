@@ -254,7 +254,7 @@ class Node {
                    {repair_.copies(), choice_, ways_, repair_.collector(), regions_, joins_slots_}};
   Reads reads_{context_, routing_, repair_.horizons(), epochs_, options_.read};
   Writes writes_{context_, {routing_, epochs_, repair_, leases_, teams_, regions_}, options_.write};
-  Listings listings_{context_, routing_, epochs_, options_.read};
+  Listings listings_{context_, routing_, epochs_, leases_, options_.read};
   CopiesWaits waits_{context_, routing_, options_.wait, options_.has_disk};
   ReplicaService service_{context_, {disk_, epochs_, repair_, teams_, regions_}};
 };

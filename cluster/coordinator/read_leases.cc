@@ -19,6 +19,15 @@ bool ReadLeases::AllowsAll(const Levels& levels, int64_t now_us) {
       [&](Partition each) { return Allows(each, levels, now_us) && !ring_.IsMoving(each); });
 }
 
+bool ReadLeases::HasAll(int64_t now_us) {
+  if (store_.is_alone()) return true;
+  if (!teams_.are_leases_enabled()) return false;
+  bool has_all = true;
+  for (Partition each = 0; each < kPartitions; ++each)
+    has_all &= !store_.Owns(each) || teams_.MayRead(each, now_us);
+  return has_all;
+}
+
 bool ReadLeases::AwaitsAll(Partition partition, const Levels& levels) const {
   return teams_.are_leases_enabled() &&
          std::cmp_greater(levels.w + options_.levels.r, ring_.OwnersOf(partition).size());

@@ -30,6 +30,8 @@ class ReadLeases {
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
   // The same for a read of all partitions. The cluster must be one team.
   bool AllowsAll(const Levels& levels, int64_t now_us);
+  // Whether this node has a lease for each partition that it owns. It asks for the missing ones.
+  bool HasAll(int64_t now_us);
 
   // Whether a write beside the log waits a little for all healthy owners, and not only for W. Later
   // local reads then show it.

@@ -26,7 +26,7 @@ std::vector<std::string_view> UnappliedOf(const LogState& state) {
 bool OnlyDeletes(const LoggedWrite& write) {
   Container container;
   MessageReader(write.body).Value(container);
-  return container.IsDeleted();
+  return container.IsDeleted() || IsBookkeeping(write.ref.key);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@ namespace cartwheel::cluster {
 namespace {
 
 constexpr std::string_view kBeforePattern = "}*";
+constexpr std::string_view kBeforeDatabases = "}!";
 
 // Returns the smallest number whose digits are a hash tag in the partition. The key's own tag would
 // not do: a key without a tag may contain '}'.
@@ -29,6 +30,13 @@ std::string TagIn(Partition partition) {
     }
   }
   return std::to_string(numbers[partition]);
+}
+
+// Returns what follows the hash tag and `mark` in a hidden key, or nullopt if it has no such mark.
+std::optional<std::string_view> BehindMark(std::string_view key, std::string_view mark) {
+  if (!IsBlockRecord(key)) return std::nullopt;
+  key.remove_prefix(std::min(key.find('}'), key.size()));
+  return key.starts_with(mark) ? std::optional(key.substr(mark.size())) : std::nullopt;
 }
 
 }  // namespace
@@ -58,6 +66,11 @@ std::optional<BlockRecordName> BlockRecordName::Decode(std::string_view name) {
   return decoded;
 }
 
+bool IsBookkeeping(std::string_view key) {
+  const auto name = BlockRecordName::Decode(key);
+  return name && (name->kind == BlockRecordName::Kind::kOutcome || IsBlockRecord(name->ref.key));
+}
+
 std::string PatternKey(Partition partition, std::string_view pattern) {
   std::string key(kBlockRecordPrefix);
   key.append(TagIn(partition)).append(kBeforePattern).append(pattern);
@@ -65,10 +78,19 @@ std::string PatternKey(Partition partition, std::string_view pattern) {
 }
 
 std::optional<std::string_view> PatternIn(std::string_view key) {
-  if (!IsBlockRecord(key)) return std::nullopt;
-  key.remove_prefix(std::min(key.find('}'), key.size()));
-  if (!key.starts_with(kBeforePattern)) return std::nullopt;
-  return key.substr(kBeforePattern.size());
+  return BehindMark(key, kBeforePattern);
+}
+
+std::string FlushKey(Partition partition, DatabaseSet databases) {
+  std::string key(kBlockRecordPrefix);
+  key.append(TagIn(partition)).append(kBeforeDatabases);
+  ByteWriter(key).Varint(databases.to_ulong());
+  return key;
+}
+
+DatabaseSet FlushedBy(std::string_view key) {
+  const auto databases = BehindMark(key, kBeforeDatabases);
+  return databases ? ByteReader(*databases).Varint() : 0;
 }
 
 }  // namespace cartwheel::cluster

@@ -7,6 +7,7 @@
 //   u8 database, the key
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -42,6 +43,10 @@ struct BlockRecordName {
   bool operator==(const BlockRecordName&) const = default;
 };
 
+// Whether the key is a block record with no value of a client in it. Such a record is stored even
+// on a full disk, since a flush needs it in order to make room.
+bool IsBookkeeping(std::string_view key);
+
 // A pattern key stands for all keys of its database that match a pattern, whether they exist or
 // not. A block holds one at each team while it lists keys. It has no record, but can have an
 // intent:
@@ -50,6 +55,15 @@ struct BlockRecordName {
 std::string PatternKey(Partition partition, std::string_view pattern);
 // Returns nullopt if `key` is no pattern key.
 std::optional<std::string_view> PatternIn(std::string_view key);
+
+// A flush key stands for all keys that some databases have in one partition. It belongs to database
+// 0, and has no record. An intent on it is an intent on all these keys, and deletes them:
+//
+//   kBlockRecordPrefix, a hash tag in the partition, "}!", a varint with a bit for each database
+using DatabaseSet = std::bitset<kMaxDatabases>;
+std::string FlushKey(Partition partition, DatabaseSet databases);
+// Returns no database if `key` is no flush key.
+DatabaseSet FlushedBy(std::string_view key);
 
 // What an owner knows of the intents on a key. The greater value says more.
 enum class IntentState : uint8_t {

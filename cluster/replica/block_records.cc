@@ -1,11 +1,32 @@
 #include "cluster/replica/block_records.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+void EraseListed(auto& index, const auto& key, const BlockRecords::Listed& listed) {
+  const auto [first, end] = index.equal_range(key);
+  const auto at =
+      std::find_if(first, end, [&](const auto& each) { return each.second == &listed; });
+  if (at != end) index.erase(at);
+}
+
+}  // namespace
+
+bool BlockRecords::NameBefore::operator()(std::string_view a, std::string_view b) const {
+  const auto end_of = [](std::string_view name) {
+    uint64_t end = 0;
+    if (name.size() >= sizeof(end))
+      std::memcpy(&end, &name[name.size() - sizeof(end)], sizeof(end));
+    return end;
+  };
+  return end_of(a) != end_of(b) ? end_of(a) < end_of(b) : a < b;
+}
 
 // The stored list has each name as a key of the keyspace kMeta, without a value.
 void BlockRecords::Note(std::string_view name, bool is_live) {
@@ -17,10 +38,8 @@ void BlockRecords::Note(std::string_view name, bool is_live) {
   if (found == records_.end()) return;
   engine_->Delete(storage::Keyspace::kMeta, name);
   const KeyRef& ref = found->second.name.ref;
-  const auto [first, end] = intents_.equal_range({ref.database, ref.key});
-  const auto intent =
-      std::find_if(first, end, [&](const auto& each) { return each.second == &found->second; });
-  if (intent != end) intents_.erase(intent);
+  EraseListed(intents_, ref, found->second);
+  if (!flushes_.empty()) EraseListed(flushes_, PartitionOfKey(ref.key), found->second);
   records_.erase(found);
   ++changes_;
 }
@@ -31,8 +50,10 @@ bool BlockRecords::Add(std::string_view name, uint32_t beats) {
   const auto [at, is_new] = records_.try_emplace(std::string(name));
   if (!is_new) return false;
   Listed& listed = at->second = {*BlockRecordName::Decode(at->first), beats};
-  if (listed.name.kind == BlockRecordName::Kind::kIntent)
-    intents_.emplace(std::pair(listed.name.ref.database, listed.name.ref.key), &listed);
+  if (listed.name.kind != BlockRecordName::Kind::kIntent) return true;
+  const KeyRef& ref = listed.name.ref;
+  intents_.emplace(ref, &listed);
+  if (FlushedBy(ref.key).any()) flushes_.emplace(PartitionOfKey(ref.key), &listed);
   return true;
 }
 
@@ -42,6 +63,7 @@ void BlockRecords::EraseAll() {
 
 void BlockRecords::Load() {
   intents_.clear();
+  flushes_.clear();
   const ByName before = std::exchange(records_, {});
   const auto cursor = engine_->NewCursor(storage::Keyspace::kMeta);
   for (cursor->Seek(kBlockRecordPrefix); cursor->Valid() && IsBlockRecord(cursor->key());
@@ -71,13 +93,28 @@ void BlockRecords::SetRegion(std::string_view name, bool is_home) {
 
 IntentState BlockRecords::FindIntent(const KeyRef& ref) const {
   IntentState state = IntentState::kNone;
-  for (auto [at, end] = intents_.equal_range({ref.database, ref.key}); at != end; ++at) {
-    if (!IsInScope(at->second->name.scope)) continue;
-    const bool is_too_old =
-        IsPlanted(Mutation::kPassesOldIntent) && at->second->beats >= kBeatsInDeadline;
-    state = std::max(state, is_too_old ? IntentState::kPassable : at->second->state);
+  for (auto [at, end] = intents_.equal_range(ref); at != end; ++at)
+    state = std::max(state, StateOf(*at->second));
+  if (flushes_.empty() || IsBlockRecord(ref.key) || IsPlanted(Mutation::kPassesFlush)) return state;
+  for (auto [at, end] = flushes_.equal_range(PartitionOfKey(ref.key)); at != end; ++at) {
+    if (FlushedBy(at->second->name.ref.key)[ref.database])
+      state = std::max(state, StateOf(*at->second));
   }
   return state;
+}
+
+IntentState BlockRecords::StateOf(const Listed& intent) const {
+  if (!IsInScope(intent.name.scope)) return IntentState::kNone;
+  const bool is_too_old = IsPlanted(Mutation::kPassesOldIntent) && intent.beats >= kBeatsInDeadline;
+  return is_too_old ? IntentState::kPassable : intent.state;
+}
+
+DatabaseSet BlockRecords::flushing() const {
+  DatabaseSet databases;
+  for (const auto& [partition, intent] : flushes_) {
+    if (IsInScope(intent->name.scope)) databases |= FlushedBy(intent->name.ref.key);
+  }
+  return databases;
 }
 
 }  // namespace cartwheel::cluster

@@ -4,6 +4,7 @@
 // too, in the batch of the record, so that a start need not look at all keys.
 #pragma once
 
+#include <boost/unordered_map.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -26,7 +27,12 @@ class BlockRecords {
     uint32_t beats = 0;  // since this process has learnt of the record
     IntentState state = IntentState::kPending;
   };
-  using ByName = std::map<std::string, Listed, std::less<>>;
+  // Names begin alike, so their last bytes are compared first.
+  struct NameBefore {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming)
+    bool operator()(std::string_view a, std::string_view b) const;
+  };
+  using ByName = std::map<std::string, Listed, NameBefore>;
 
   // `engine` must outlive this object.
   explicit BlockRecords(storage::Engine& engine) : engine_(&engine) { Load(); }
@@ -51,17 +57,27 @@ class BlockRecords {
   IntentState IntentOn(const KeyRef& ref) const {
     return intents_.empty() ? IntentState::kNone : FindIntent(ref);
   }
+  // Returns the databases of which a listing could show a part, since a flush has intents here.
+  DatabaseSet flushing() const;
   const ByName& all() const { return records_; }
   // Grows whenever an intent may have ended, or has another state.
   uint64_t changes() const { return changes_; }
 
  private:
+  struct HashOfKey {
+    size_t operator()(const KeyRef& ref) const {
+      return std::hash<std::string_view>()(ref.key) + ref.database;
+    }
+  };
+
   IntentState FindIntent(const KeyRef& ref) const;
+  IntentState StateOf(const Listed& intent) const;
   bool Add(std::string_view name, uint32_t beats);
 
   storage::Engine* engine_;
   ByName records_;
-  std::multimap<std::pair<Database, std::string_view>, const Listed*> intents_;
+  boost::unordered_multimap<KeyRef, const Listed*, HashOfKey> intents_;
+  std::multimap<Partition, const Listed*> flushes_;  // those of `intents_` that are on flush keys
   BlockScope own_scope_ = kHomeScope;
   bool is_home_ = true;
   uint64_t changes_ = 0;

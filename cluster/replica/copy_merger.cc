@@ -42,7 +42,8 @@ std::expected<bool, Refusal> CopyMerger::MergeCopy(const KeyRef& ref, const Cont
 std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const Container& copy,
                                                         std::span<const Dot> dots, int64_t now_ms,
                                                         Cause cause, const Floor& floor) {
-  if (refuses_values_ && !copy.IsDeleted()) return std::unexpected(Refusal::kFull);
+  if (refuses_values_ && !copy.IsDeleted() && !IsBookkeeping(ref.key))
+    return std::unexpected(Refusal::kFull);
   if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(copy, now_ms);
   StoredRecord& record = record_;

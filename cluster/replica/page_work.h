@@ -33,6 +33,7 @@ class PageWork {
   };
   bool IsHeld(const KeyRef& ref) { return !held_.empty() && held_.contains(StoreKeyOf(ref)); }
   bool IsSwept(const KeyRef& ref) { return pages_.has_sweeps() && pages_.IsSwept(StoreKeyOf(ref)); }
+  bool has_holds() const { return !held_.empty(); }
   // Whether any key has a Hold, or a sweep that is under way.
   bool is_busy() const { return !held_.empty() || pages_.has_sweeps(); }
 

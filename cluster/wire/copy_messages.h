@@ -160,9 +160,14 @@ struct KeyList {
   uint64_t database_keys = 0;  // the number of the replica's keys in the whole database
   ScanPlace next = 0;          // the first place that is not listed
   std::vector<std::string_view> keys{};
+  bool is_flushing = false;  // a flush of the database has intents at the sender
+  bool has_leases = false;   // for all its partitions, so its count has every acknowledged key
 
   static void Fields(auto& io, auto& m) {
-    io.U64(m.id).Varint(m.epoch).Bits(m.complete).Varint(m.database_keys);
+    io.U64(m.id)
+        .Varint(m.epoch)
+        .Bits(m.complete, m.is_flushing, m.has_leases)
+        .Varint(m.database_keys);
     io.U64(m.next).Require(m.next <= kEndPlace).List(m.keys);
   }
   bool operator==(const KeyList&) const = default;

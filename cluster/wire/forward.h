@@ -155,6 +155,8 @@ struct ReplySummary {
   int64_t integer = 0;  // the reply, if that is an integer
   // Of an exact read that was asked for it: the sum of Replica::VersionOf of its keys. Otherwise 0.
   uint64_t version = 0;
+  // With a version: the keys had these values together, in the turn that has read them.
+  bool is_snapshot = false;
 
   bool is_error() const { return status >= Status::kError; }
   bool may_have_written() const { return !is_error() || status == Status::kUncertain; }
@@ -174,8 +176,9 @@ struct ForwardReply {
     const auto has_more = [&m] { return !m.seen.named.empty() || m.summary.version != 0; };
     const bool continues = io.Continues(has_more());
     io.If(continues, m.seen.named, [&](auto& list) { io.List(list, SeenOfKeys::kMostNamed); });
-    io.If(io.Continues(m.summary.version != 0), m.summary.version,
-          [&](auto& version) { io.U64(version).Require(version != 0); });
+    io.If(io.Continues(m.summary.version != 0), m.summary.version, [&](auto& version) {
+      io.U64(version).Require(version != 0).LastBits(m.summary.is_snapshot);
+    });
     io.Require(continues == has_more());
   }
   bool operator==(const ForwardReply&) const = default;

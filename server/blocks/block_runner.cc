@@ -22,18 +22,16 @@ constexpr std::string_view kLacksKeys =
     "TRYAGAIN this request needs all keys, and its coordinator may still lack some; nothing was "
     "done";
 
-bool Selects(const std::vector<std::string_view>& args) {
-  const Command* const command = FindByArgs(args);
-  return command != nullptr && command->HasTrait(kSelects);
+bool Selects(const BlockProgram::Line& line) {
+  return line.command->HasTrait(kSelects);
 }
 
 bool LoadsUnnamedKeys(const Command& command, Args args) {
   return command.parse != nullptr && UsesUnnamedKeys(command, args);
 }
 
-bool NeedsAllKeys(const std::vector<std::string_view>& args) {
-  const Command* const command = FindByArgs(args);
-  return command != nullptr && ArityMatches(*command, args.size()) && FindsKeys(*command, args);
+bool NeedsAllKeys(const BlockProgram::Line& line) {
+  return FindsKeys(*line.command, line.args);
 }
 
 }  // namespace
@@ -96,7 +94,7 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   const bool is_script = command.program != Program::kNone;
   const State state = is_script                        ? RunScript(command, args)
                       : command.HasTrait(kCarriesSwap) ? RunSwap(args)
-                                                       : RunTransaction(args);
+                                                       : RunTransaction(command, args);
   return TakeEnded(state);
 }
 
@@ -276,10 +274,13 @@ bool BlockRunner::TakeKey(const cluster::KeyRef& ref) {
 }
 
 // Returns false if the block may not list the keys of this replica. A block without a key has no
-// term yet, so it runs again with one.
+// term yet, so it runs again with one. Only a spanning block can wait for the end of a flush.
 bool BlockRunner::TakeAllKeys() {
   if (!member_.node().routing().IsOneTeam()) return false;
-  return options_.keys->empty() ? TakeKey({session_.database, ""}) : options_.has_all_keys();
+  if (options_.keys->empty()) return TakeKey({session_.database, ""});
+  if (!options_.has_all_keys()) return false;
+  if (replica_.block_records().flushing().any()) Span();
+  return !refusal_;
 }
 
 // Ends the block without changes, so that its gateway runs it as a spanning block.
@@ -313,28 +314,26 @@ std::expected<void, std::string> BlockRunner::Swap(DatabasePair pair) {
 
 // ---- transactions
 
-BlockRunner::State BlockRunner::RunTransaction(Args args) {
+BlockRunner::State BlockRunner::RunTransaction(const Command& command, Args args) {
   options_.may_pause = false;
-  const auto transaction = DecodeTransaction(args[1]);
-  resp::ReplyWriter reply(ended_.reply.bytes, options_.protocol);
-  if (!transaction) {
-    reply.Error("ERR another node passed on a transaction that this one cannot read");
-  } else if (!TakeOtherKeys(*transaction)) {
+  auto program = BlockProgram::Of(command, args);
+  if (!program)
+    return Abandon("ERR another node passed on a transaction that this one cannot read");
+  if (!TakeOtherKeys(*program)) {
     if (!member_.node().routing().IsOneTeam()) Span();
     return Abandon(kLacksKeys);
-  } else if (!std::ranges::all_of(transaction->watched,
-                                  [this](const auto& each) { return IsUnchanged(each); })) {
-    reply.NullArray();
-    ended_.reply.summary.status = Status::kEmpty;
-  } else {
-    reply.Array(transaction->commands.size());
-    cluster::Database database = options_.database;
-    for (const auto& command : transaction->commands) {
-      CallQueued(command, database, ended_.reply.bytes);
+  }
+  const auto is_unchanged = [this](const auto& watched) { return IsUnchanged(watched); };
+  program->Begin(std::ranges::all_of(program->watched(), is_unchanged), options_.protocol,
+                 ended_.reply);
+  cluster::Database database = options_.database;
+  for (auto lines = program->Next(); !lines.empty(); lines = program->Next()) {
+    for (const BlockProgram::Line& line : lines) {
+      CallQueued(line, database, ended_.reply.bytes);
       if (overdue_) return Abandon(kTooLongInTransaction);
-      if (!view_.spoiled_by().empty()) break;
-      if (ended_.reply.bytes.size() > ExecReplySize::kMostBytes)
-        return Abandon(ExecReplySize::kNotRun);
+      if (!view_.spoiled_by().empty()) return State::kEnded;
+      if (const auto error = program->WhyNotGoOn(ended_.reply); !error.empty())
+        return Abandon(error);
     }
   }
   return State::kEnded;
@@ -342,8 +341,8 @@ BlockRunner::State BlockRunner::RunTransaction(Args args) {
 
 // Notes the watched keys of other databases. Returns false if the transaction needs keys that it
 // has not declared, and this node may lack them.
-bool BlockRunner::TakeOtherKeys(const ForwardedTransaction& transaction) {
-  for (const ForwardedTransaction::Watched& watched : transaction.watched) {
+bool BlockRunner::TakeOtherKeys(const BlockProgram& program) {
+  for (const ForwardedTransaction::Watched& watched : program.watched()) {
     const cluster::Database database = watched.ref.database;
     if (executor_.tagging().IsPaused(watched.ref)) Refuse(kKeysPaused);
     if (database != options_.database &&
@@ -353,10 +352,10 @@ bool BlockRunner::TakeOtherKeys(const ForwardedTransaction& transaction) {
   const auto is_of_team = [this](const cluster::KeyRef& ref) {
     return member_.node().routing().AreOfOneTeam(options_.keys->front().key, ref.key);
   };
-  if (std::ranges::any_of(transaction.commands, Selects) &&
+  if (std::ranges::any_of(program.lines(), Selects) &&
       !std::ranges::all_of(*options_.keys, is_of_team))
     return false;
-  return std::ranges::none_of(transaction.commands, NeedsAllKeys) || TakeAllKeys();
+  return std::ranges::none_of(program.lines(), NeedsAllKeys) || TakeAllKeys();
 }
 
 // Nothing of the transaction happens: what came before the error would be half of it.
@@ -376,15 +375,11 @@ bool BlockRunner::IsUnchanged(const ForwardedTransaction::Watched& watched) {
 }
 
 // The gateway of the transaction has checked and counted the command. SELECT changes `database`.
-void BlockRunner::CallQueued(Args args, cluster::Database& database, std::string& reply) {
-  const Command* const command = FindByArgs(args);
+void BlockRunner::CallQueued(const BlockProgram::Line& line, cluster::Database& database,
+                             std::string& reply) {
+  const auto& [command, args] = line;
   session_.protocol = options_.protocol;
   session_.database = database;  // an earlier script may have selected another one
-  const bool runs =
-      command != nullptr && (command->parse != nullptr || command->handler != nullptr);
-  if (!runs || !ArityMatches(*command, args.size())) {
-    return resp::ReplyWriter(reply, options_.protocol).Error("ERR this node has no such command");
-  }
   if (command->publishes()) return block_.Defer(args, options_.protocol, reply);
   if (database != options_.database || !executor_.tagging().empty()) WhyNotKeys(*command, args);
   if (refusal_) return;

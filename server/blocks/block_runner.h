@@ -18,6 +18,7 @@
 
 #include "cluster/base/slot.h"
 #include "cluster/wire/client_news.h"
+#include "server/blocks/block_program.h"
 #include "server/blocks/block_session.h"
 #include "server/client/clients.h"
 #include "server/execute/block.h"
@@ -118,11 +119,11 @@ class BlockRunner final : ScriptHost {
   std::optional<Ended> TakeEnded(State state);
   void Fail(std::string_view error);
   State RunScript(const Command& command, Args args);
-  State RunTransaction(Args args);
+  State RunTransaction(const Command& command, Args args);
   State RunSwap(Args args);
   State Abandon(std::string_view error);
-  bool TakeOtherKeys(const ForwardedTransaction& transaction);
-  void CallQueued(Args args, cluster::Database& database, std::string& reply);
+  bool TakeOtherKeys(const BlockProgram& program);
+  void CallQueued(const BlockProgram::Line& line, cluster::Database& database, std::string& reply);
   State End(ScriptEngine::State state);
   std::string WhyNotCall(const Command* command, Args args);
   std::string WhyNotKeys(const Command& command, Args args);

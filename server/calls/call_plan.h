@@ -33,7 +33,7 @@ struct CallShape {
   bool is_block = false;
   bool can_be_split = false;
   bool finds_keys = false;        // by a pattern, or in whole databases
-  bool flushes = false;           // it is a transaction with FLUSHDB or FLUSHALL
+  bool flushes = false;           // it is FLUSHDB or FLUSHALL, or a transaction with one
   bool has_unnamed_keys = false;  // that may have a tag rule
 
   bool wants_term() const { return ordering == Ordering::kLinearizable; }

@@ -19,7 +19,7 @@ ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replic
       coordinator_(driver_.node(), replica, executor, config, results_),
       router_(config, driver_, replica, coordinator_, results_),
       fan_out_(driver_.node(), config, executor, router_, results_),
-      keyspace_(member, replica, clients, fan_out_, seed) {}
+      keyspace_({config, member, replica, clients, fan_out_, of_clients_}, seed) {}
 
 // ---- a change of the tag rules
 
@@ -138,6 +138,7 @@ void ClusterCalls::Tick(Now now) {
   const cluster::Time time = driver_.TimeOf(now);
   paused_.OnTime(now.monotonic_us);
   router_.OnTime(time);
+  fan_out_.OnTime(time);
   blocking_.OnTime(time);
   forwarded_.OnTime(time);
 }
@@ -146,7 +147,8 @@ int64_t ClusterCalls::NextDeadline() const {
   if (!results_.empty() || coordinator_.has_runs()) return 0;
   return std::min({pipelines_.NextDeadline(), router_.NextDeadline(), blocking_.NextDeadline(),
                    forwarded_.NextDeadline(), coordinator_.NextDeadline(),
-                   coordinator_.dirty_reads().NextDeadline(), paused_.until_us()});
+                   coordinator_.dirty_reads().NextDeadline(), fan_out_.NextDeadline(),
+                   paused_.until_us()});
 }
 
 void ClusterCalls::Committed(bool committed, Now now) {

@@ -158,7 +158,6 @@ class ClusterCalls final : public Calls {
   Router router_;
   ForwardedCalls forwarded_{driver_, router_, coordinator_, results_};
   FanOut fan_out_;
-  KeyspaceCalls keyspace_;
   WatchCalls watches_{clients_, router_, fan_out_, results_};
   PausedKeys paused_{member_.tagging(), clients_};
   ReplyDelivery delivery_{clients_, telemetry_};
@@ -168,6 +167,7 @@ class ClusterCalls final : public Calls {
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
   ClientCalls of_clients_{{member_, clients_, router_, pipelines_, blocking_.waits(),
                            coordinator_.unreleased_reads(), results_}};
+  KeyspaceCalls keyspace_;
   CopyChecks checks_{driver_.node(), results_};
   StoredArgs stored_{member_.tagging()};
   size_t results_of_turn_ = 0;

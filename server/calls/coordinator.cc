@@ -229,6 +229,11 @@ void Coordinator::On(const ForRelay& relay, CallResult result, cluster::Time now
     return Advance(call, CallStage::kStart, now);
   }
   const bool is_refused = result.reply.summary.status == Status::kRetry && !IsSecondAttempt(call);
+  // The holder has waited for an intent for as long as it may keep a call, as during a long flush.
+  if (is_refused && call.under_term && ErrorTextOf(result.reply.bytes) == kTooLate.text &&
+      !std::ranges::all_of(call.request.keys,
+                           [this](const auto& ref) { return holds_.IsFree(ref); }))
+    call.under_term->until_us = terms_.EndOfWait(call, now);
   if (is_refused && call.under_term && call.ordering != Ordering::kLinearizable &&
       now.monotonic_us < call.under_term->until_us) {
     call.refused_us = now.monotonic_us;

@@ -55,6 +55,7 @@ void FanOut::On(const ForGatherer& part, Reply reply) {
   Reply gathered = whole.combiner(whole.parts.replies);
   gathered.uncommitted = whole.parts.uncommitted;
   gathered.summary.version = 0;
+  gathered.summary.is_snapshot = false;
   const auto has_version = [](const Reply& each) { return each.summary.version != 0; };
   if (std::ranges::all_of(whole.parts.replies, has_version)) {
     for (const Reply& each : whole.parts.replies) gathered.summary.version += each.summary.version;
@@ -69,11 +70,10 @@ void FanOut::BeginWalk(const Origin& origin, const KeyspaceRequest& request,
                        const CallOptions& options, uint64_t random, cluster::Time now,
                        std::vector<UnwrittenKey> unwritten) {
   const uint64_t id = next_id_++;
+  const KeyspaceWalk first(request, options.database, options.protocol, random);
   Walk& walk =
       walks_
-          .emplace(id, Walk{origin, options,
-                            KeyspaceWalk(request, options.database, options.protocol, random),
-                            std::move(unwritten)})
+          .emplace(id, Walk{origin, options, first, first, now.monotonic_us, std::move(unwritten)})
           .first->second;
   walk.options.session = nullptr;  // what the client has seen of the keys does not matter
   Go(id, walk.walk.Begin(true), now);
@@ -102,7 +102,7 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
   const KeyspaceWalk::List& list = walk.list = std::get<KeyspaceWalk::List>(step);
   // Each team answers by a majority, or the listing fails.
   cluster::Levels levels = walk.options.levels;
-  if (!levels.reads_any_owner() && !config_.dyn_undecided) {
+  if (IsExact(walk)) {
     const auto majority = static_cast<uint8_t>(cluster::MajorityOf(node_.ring().copies()));
     levels.pr = std::max(levels.pr, majority);
   }
@@ -112,22 +112,61 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
   listings_.emplace(*request, id);
 }
 
+bool FanOut::IsExact(const Walk& walk) const {
+  return !walk.options.levels.reads_any_owner() && !config_.dyn_undecided;
+}
+
+// A walk shows all of a flush or nothing. The counts of DBSIZE are exact under leases, which the
+// first question makes the nodes ask for.
 void FanOut::On(const cluster::ListDone& done, cluster::Time now) {
+  constexpr int64_t kDeadlinesForFlush = 30;
   const auto listing = listings_.extract(done.id);
   if (listing.empty()) return;
   const uint64_t id = listing.mapped();
   Walk& walk = walks_.at(id);
   if (done.outcome.kind == cluster::ReadOutcome::Kind::kTooFew) {
+    if (done.list->has_met_flush()) {
+      if (BeginAgainSoon(id, kDeadlinesForFlush * config_.dyn_deadline, now)) return;
+      return Go(id, walk.walk.Failed(ErrorReply(kFlushGoesOn)), now);
+    }
     const std::string error = DescribeFailedRead(done.outcome, node_.in_cluster());
     return Go(id, walk.walk.Failed(ErrorReply(error)), now);
+  }
+  bool is_estimate = false;
+  if (walk.list.count == 0 && IsExact(walk) &&
+      node_.peers().version().AllSpeak(cluster::kExactProtocol)) {
+    const bool is_even = done.list->CoversEvenly();
+    is_estimate = !is_even || !done.list->HaveAllLeases();
+    const bool may_get_leases = is_even && node_.teams().are_leases_enabled();
+    if (is_estimate && may_get_leases && BeginAgainSoon(id, config_.dyn_rpc_timeout, now)) return;
   }
   walk.parts.uncommitted = node_.has_staged() || executor_.uncommitted();
   KeyspaceWalk::Page page{.keys = done.list->keys(),
                           .next = done.list->next(),
-                          .database_keys = done.list->database_keys()};
+                          .database_keys = done.list->database_keys(),
+                          .is_estimate = is_estimate};
+  if (walk.walk.request().follows_flush) page = {.keys = {}, .next = walk.list.until};
   for (const auto& [key, is_created] : walk.unwritten)
     page.ShowUnwritten(walk.list, key, is_created);
   Go(id, walk.walk.Listed(std::move(page)), now);
+}
+
+// Returns false if the walk has lasted for `patience_ms` already.
+bool FanOut::BeginAgainSoon(uint64_t id, int64_t patience_ms, cluster::Time now) {
+  constexpr int64_t kAgainAfterUs = 3'000;
+  if (now.monotonic_us > walks_.at(id).began_us + patience_ms * 1000) return false;
+  if (again_.empty()) again_us_ = now.monotonic_us + kAgainAfterUs;
+  again_.push_back(id);
+  return true;
+}
+
+void FanOut::OnTime(cluster::Time now) {
+  if (now.monotonic_us < NextDeadline()) return;
+  for (const uint64_t id : std::exchange(again_, {})) {
+    Walk& walk = walks_.at(id);
+    walk.walk = walk.from_start;
+    Go(id, walk.walk.Begin(true), now);
+  }
 }
 
 void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {

@@ -1,6 +1,6 @@
 // Runs the commands that become several calls, and combines the replies of these calls into one.
 // There are two kinds: a command that is split without being atomic (WATCH, a sloppy MSET), and a
-// walk over the keyspace (SCAN, KEYS, FLUSHDB).
+// walk over the keyspace (SCAN, KEYS, a sloppy FLUSHDB).
 #pragma once
 
 #include <cstddef>
@@ -49,6 +49,8 @@ class FanOut {
   void On(const ForGatherer& part, Reply reply);
   void On(const ForWalk& key, Reply reply, cluster::Time now);
   void On(const cluster::ListDone& done, cluster::Time now);
+  void OnTime(cluster::Time now);
+  int64_t NextDeadline() const { return again_.empty() ? INT64_MAX : again_us_; }
 
  private:
   // Collects the replies of the calls for single keys, which may arrive in any order.
@@ -69,12 +71,16 @@ class FanOut {
     Origin origin;
     CallOptions options;
     KeyspaceWalk walk;
+    KeyspaceWalk from_start;  // the same before its first step
+    int64_t began_us;
     std::vector<UnwrittenKey> unwritten;
     KeyspaceWalk::List list{};  // the last one
     Parts parts{};
   };
 
   void Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now);
+  bool IsExact(const Walk& walk) const;
+  bool BeginAgainSoon(uint64_t id, int64_t patience_ms, cluster::Time now);
   void Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now);
 
   cluster::Node& node_;
@@ -85,6 +91,8 @@ class FanOut {
   std::map<uint64_t, Gatherer> gatherers_;
   std::map<uint64_t, Walk> walks_;
   std::map<cluster::RequestId, uint64_t> listings_;  // the walk's id, by the id of its listing
+  std::vector<uint64_t> again_;                      // the walks that begin anew, and when
+  int64_t again_us_ = 0;
   uint64_t next_id_ = 1;
 };
 

@@ -35,7 +35,8 @@ BlockAge AgeOf(CoordinatedCall& call, cluster::Time now) {
 }
 
 bool Covers(const cluster::KeyRef& pattern_key, const cluster::KeyRef& ref) {
-  if (ref.database != pattern_key.database || cluster::IsBlockRecord(ref.key)) return false;
+  if (cluster::IsBlockRecord(ref.key)) return cluster::FlushedBy(ref.key)[pattern_key.database];
+  if (ref.database != pattern_key.database) return false;
   const std::string_view pattern = *cluster::PatternIn(pattern_key.key);
   return pattern == "*" || GlobMatch(pattern, cluster::ClientNameOf(ref.key));
 }

@@ -1,10 +1,12 @@
 #include "server/calls/keyspace_calls.h"
 
+#include <array>
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
 #include "server/calls/local_walk.h"
 #include "server/calls/session_parts.h"
+#include "server/execute/block.h"
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
@@ -12,8 +14,16 @@ namespace cartwheel::server {
 void KeyspaceCalls::Walk(Session& session, const Command& command, KeyspaceRequest request,
                          Now now) {
   if (member_.tagging().has_pause()) return session.writer().Error(kKeysPaused.text);
-  // The spanning block deletes the keys itself.
-  if (session.view != nullptr && request.Flushes()) return session.writer().Ok();
+  if (request.Flushes()) {
+    VoidCaches();
+    // The spanning block deletes the keys itself.
+    if (session.view != nullptr) return session.writer().Ok();
+    if (!IsFlushSloppy(now)) {
+      const std::array<std::string_view, 3> args = {kFlushBlock.name, command.name, "0"};
+      of_clients_.Begin(session, kFlushBlock, args, &command, now);
+      return clients_.Hold(session, AwaitsCalls{kNoReply});
+    }
+  }
   request.SetBatches(member_.tagging().batches);
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||
                          request.kind == WalkKind::kKeys;
@@ -27,7 +37,6 @@ void KeyspaceCalls::Walk(Session& session, const Command& command, KeyspaceReque
     return session.writer().Raw(
         WalkHere(walk, replica_, session.view, /*in_cluster=*/true, now).bytes);
   }
-  if (request.Flushes()) VoidCaches();
   if (is_of_share) request.share.emplace(member_.MapFor(session));
   fan_out_.BeginWalk(Reserve(session, &command), request, OptionsOf(session),
                      cluster::NextRandom(random_state_), driver_.TimeOf(now));
@@ -53,12 +62,25 @@ bool KeyspaceCalls::MayListLocally(Session& session, Now now) {
   };
   return session.replies.awaited() == 0 && driver_.node().routing().IsOneTeam() &&
          replica_.open_keys().empty() && !replica_.pages().has_sweeps() &&
+         !replica_.block_records().flushing()[session.database] &&
          driver_.node().leases().AllowsAll(session.present_levels(), now.monotonic_us) &&
          session.seen.writes().AreAll(is_here);
 }
 
+// A member of release 0.4 knows no intent of a flush. A team with a majority of full disks can log
+// nothing, and only deletions help it.
+bool KeyspaceCalls::IsFlushSloppy(Now now) const {
+  const cluster::Node& node = driver_.node();
+  if (!node.peers().version().AllSpeak(cluster::kExactProtocol)) return true;
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    const cluster::Way way = node.ways().To(partition, now.monotonic_us);
+    if (way.lacks_room || (!way.exists && config_.dyn_undecided)) return true;
+  }
+  return false;
+}
+
 // Tells the tracking clients of this node and of its healthy peers to drop their whole caches.
-// FLUSHDB and FLUSHALL delete key by key, so these clients would otherwise get one invalidation for
+// A flush deletes key by key, so these clients would otherwise get one invalidation for
 // each key. A key that a client reads again before its deletion is tracked again.
 void KeyspaceCalls::VoidCaches() {
   clients_.tracking().VoidAll();

@@ -1,10 +1,11 @@
-// Begins a client's commands on whole databases, such as SCAN and FLUSHDB: in this replica alone if
-// it has every acknowledged write, and otherwise through the FanOut.
+// Begins a client's commands on whole databases. A listing, such as SCAN, runs in this replica
+// alone if that has every acknowledged write, and otherwise through the FanOut. A flush is a block.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 
+#include "server/calls/client_calls.h"
 #include "server/calls/fan_out.h"
 #include "server/client/clients.h"
 #include "server/peers/member.h"
@@ -13,14 +14,23 @@ namespace cartwheel::server {
 
 class KeyspaceCalls {
  public:
-  // All references must outlive this object. `seed` seeds the random choices of RANDOMKEY.
-  KeyspaceCalls(Member& member, cluster::Replica& replica, Clients& clients, FanOut& fan_out,
-                uint64_t seed)
-      : member_(member),
-        driver_(member.node_driver()),
-        replica_(replica),
-        clients_(clients),
-        fan_out_(fan_out),
+  struct Parts {
+    const Config& config;
+    Member& member;
+    cluster::Replica& replica;
+    Clients& clients;
+    FanOut& fan_out;
+    ClientCalls& of_clients;
+  };
+  // The parts must outlive this object. `seed` seeds the random choices of RANDOMKEY.
+  KeyspaceCalls(const Parts& parts, uint64_t seed)
+      : config_(parts.config),
+        member_(parts.member),
+        driver_(parts.member.node_driver()),
+        replica_(parts.replica),
+        clients_(parts.clients),
+        fan_out_(parts.fan_out),
+        of_clients_(parts.of_clients),
         random_state_(seed) {}
 
   void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now);
@@ -31,13 +41,16 @@ class KeyspaceCalls {
 
  private:
   bool MayListLocally(Session& session, Now now);
+  bool IsFlushSloppy(Now now) const;
   void VoidCaches();
 
+  const Config& config_;
   Member& member_;
   NodeDriver& driver_;
   cluster::Replica& replica_;
   Clients& clients_;
   FanOut& fan_out_;
+  ClientCalls& of_clients_;
   uint64_t random_state_;
 };
 

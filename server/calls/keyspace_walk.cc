@@ -66,16 +66,20 @@ KeyspaceWalk::Step KeyspaceWalk::Begin(bool has_peers) {
 }
 
 KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
-  if (request_.kind == WalkKind::kDbSize) {
-    const uint64_t keys = page.database_keys;
-    const uint64_t told = request_.share ? request_.share->Of(keys) : keys;
-    return Done{IntegerReply(static_cast<int64_t>(told))};
+  if (list_.count == 0) {
+    if (page.is_estimate) {
+      list_.count = kKeysPage;
+      return list_;
+    }
+    counted_ = page.database_keys;
+    return End();
   }
   ++pages_;
   looked_at_ += page.keys.size();
   list_.from = page.next;
   page_ = std::move(page.keys);
-  std::erase_if(page_, [this](const auto& key) { return !request_.Matches(key.key); });
+  if (request_.kind != WalkKind::kDbSize)
+    std::erase_if(page_, [this](const auto& key) { return !request_.Matches(key.key); });
   const bool asks_type = !request_.type.empty();
   const std::string_view command = request_.Flushes() ? "del" : asks_type ? "type" : "exists";
   Ask ask{.command = command, .database = list_.database, .keys = {}};
@@ -113,6 +117,7 @@ KeyspaceWalk::Done KeyspaceWalk::Failed(Reply reply) const {
 }
 
 KeyspaceWalk::Step KeyspaceWalk::TakePage() {
+  if (request_.kind == WalkKind::kDbSize) counted_ += std::exchange(page_, {}).size();
   for (auto& [key, agreed] : page_) found_.push_back(std::move(key));
   page_.clear();
   if (request_.kind == WalkKind::kRandomKey) return TakeRandomKey();
@@ -166,7 +171,9 @@ KeyspaceWalk::Step KeyspaceWalk::End() {
       case WalkKind::kKeys: return ReplyKeys(found_, reply);
       case WalkKind::kRandomKey:
         return found_.empty() ? reply.Null() : reply.Bulk(cluster::ClientNameOf(found_.back()));
-      case WalkKind::kDbSize: return reply.Integer(0);
+      case WalkKind::kDbSize:
+        return reply.Integer(
+            static_cast<int64_t>(request_.share ? request_.share->Of(counted_) : counted_));
       case WalkKind::kNone:
       case WalkKind::kFlushDb:
       case WalkKind::kFlushAll: return reply.Ok();

@@ -2,9 +2,8 @@
 // do. The walk lists the keys page by page, and asks again about the keys on which replicas differ.
 // For FLUSHDB and FLUSHALL, here called a flush, it deletes the keys that it finds.
 //
-// A flush deletes each key as a client's DEL would: the versions that a quorum knows are deleted,
-// concurrent writes stay, and an owner that misses a deletion gets it later. Only a node without
-// peers deletes everything at once.
+// A node without peers deletes everything at once. In a cluster a flush is a spanning block, and a
+// walk only if it is sloppy. It then deletes each key as a client's DEL would.
 #pragma once
 
 #include <cstddef>
@@ -55,6 +54,7 @@ class KeyspaceWalk {
     std::vector<cluster::ListQuorum::Key> keys;
     cluster::ScanPlace next = 0;
     uint64_t database_keys = 0;
+    bool is_estimate = false;  // so DBSIZE has to list the keys
 
     // Corrects the result of `list` by a key that a block has created or deleted, and not yet
     // written.
@@ -65,6 +65,7 @@ class KeyspaceWalk {
   KeyspaceWalk(const KeyspaceRequest& request, cluster::Database database, resp::Protocol protocol,
                uint64_t random);
 
+  const KeyspaceRequest& request() const { return request_; }
   // Returns the first step. `has_peers` says whether other nodes may hold keys too.
   Step Begin(bool has_peers);
   // Takes the result of a List step.
@@ -90,7 +91,8 @@ class KeyspaceWalk {
   std::vector<std::string> found_;
   size_t pages_ = 0;
   size_t looked_at_ = 0;
-  size_t deleted_ = 0;  // the number of keys that a flush may have deleted
+  uint64_t counted_ = 0;  // the keys that DBSIZE has listed
+  size_t deleted_ = 0;    // the number of keys that a flush may have deleted
   // RANDOMKEY first looks for a slot that has a key, from this random place on. It then looks for a
   // key from a random place inside that slot. Without the second step, a database with few used
   // slots would nearly always give the first key of a slot.

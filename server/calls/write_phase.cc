@@ -197,9 +197,11 @@ CallStage WritePhase::Write(CoordinatedCall& call, const Plan& plan, cluster::De
 std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const Plan& plan,
                                               cluster::Time now, RequestIds& ids) {
   // A node with a full disk still accepts deletions, but only if the call makes no other change.
-  const bool deletes = std::ranges::all_of(plan, [](const Planned& planned) {
-    return planned.changes.empty() || (planned.changes.size() == 1 &&
-                                       planned.changes[0].kind() == cluster::Change::Kind::kDelete);
+  const bool deletes = std::ranges::all_of(plan, [&call](const Planned& planned) {
+    return planned.changes.empty() ||
+           (planned.changes.size() == 1 &&
+            planned.changes[0].kind() == cluster::Change::Kind::kDelete) ||
+           (call.step != nullptr && cluster::IsBookkeeping(call.request.keys[planned.key].key));
   });
   // `dyn-read-only` is checked again here. The call may have begun before the option was set, or at
   // a gateway that did not know of the option yet.

@@ -36,6 +36,16 @@ inline constexpr Command kFlushingBlock = [] {
   return command;
 }();
 
+// The internal command that carries a flush by itself, which is a spanning block too. Its program
+// is the name of the client's command, and it declares no keys.
+inline constexpr Command kFlushBlock = {.name = "flushblock",
+                                        .arity = 3,
+                                        .keys = {.flags = kKeyRw, .count_at = 2},
+                                        .traits = kCarriesFlush,
+                                        .ordering = Ordering::kLinearizable,
+                                        .group = "server",
+                                        .summary = "A flush that runs as a block."};
+
 // The last argument of kBatch is the WordOf the greatest Ordering of its commands.
 inline std::string_view WordOf(Ordering ordering) {
   return std::string_view("012345").substr(static_cast<size_t>(ordering), 1);

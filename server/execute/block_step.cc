@@ -6,7 +6,7 @@ namespace cartwheel::server {
 namespace {
 
 void HeadFields(auto& io, auto& head) {
-  io.U8(head.kind).Require(head.kind <= StepKind::kAsk);
+  io.U8(head.kind).Require(head.kind <= StepKind::kSweep);
   io.U64(head.branch.block).Varint(head.branch.number);
   io.Varint(head.age.unix_us).U64(head.age.tie_break).Varint(head.scope);
   io.ListOf(head.databases, [&](auto& database) { io.DatabaseNumber(database); });

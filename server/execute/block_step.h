@@ -43,6 +43,7 @@ enum class StepKind : uint8_t {
   kApply = 5,    // each intent is followed by its key: makes its changes, and deletes the intent
   kErase = 6,    // ends the branch, and deletes the records
   kAsk = 7,      // replies a Verdict on the outcome
+  kSweep = 8,    // deletes some keys for the intents of a flush; replies how many have ended
 };
 enum class Verdict : uint8_t { kAborted = 0, kCommitted = 1, kRuns = 2 };
 

@@ -91,6 +91,8 @@ inline constexpr Failure kOvertakes = {
 inline constexpr Failure kHoldsLost = {
     "TRYAGAIN other commands have taken the keys of this one again and again; nothing was done",
     Status::kRetry};
+inline constexpr std::string_view kFlushGoesOn =
+    "TRYAGAIN a flush of this database has not ended yet; nothing was done";
 
 // The gateway then runs a spanning block. If that has failed before, the client gets the next
 // error.

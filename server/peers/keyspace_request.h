@@ -27,6 +27,7 @@ struct KeyspaceRequest {
   std::string type{};               // kScan: as TYPE says it; empty: any
   std::optional<OwnShare> share{};  // kScan, kKeys, kDbSize: of whoever adds up what nodes answer
   uint64_t batches = 0;             // kScan: Tagging::batches
+  bool follows_flush = false;  // in a block that has flushed the database: no stored key counts
 
   bool Flushes() const { return kind == WalkKind::kFlushDb || kind == WalkKind::kFlushAll; }
   bool Matches(std::string_view key) const;

@@ -74,7 +74,7 @@ inline constexpr Command kServerRows[] = {
      .tips = "request_policy:all_shards response_policy:all_succeeded",
      .support = Command::Support::kDifferent,
      .note = "ASYNC and SYNC mean the same: a flush is one range deletion. In a cluster it "
-             "deletes the keys one by one, so that concurrent writes stay."},
+             "takes longer with more keys, and commands on its keys wait."},
     {.name = "flushdb",
      .arity = -1,
      .flags = kWrite,
@@ -90,7 +90,7 @@ inline constexpr Command kServerRows[] = {
      .tips = "request_policy:all_shards response_policy:all_succeeded",
      .support = Command::Support::kDifferent,
      .note = "ASYNC and SYNC mean the same: a flush is one range deletion. In a cluster it "
-             "deletes the keys one by one, so that concurrent writes stay."},
+             "takes longer with more keys, and commands on its keys wait."},
     {.name = "info",
      .arity = -1,
      .flags = kLoading | kStale,

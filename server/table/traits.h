@@ -73,7 +73,7 @@ enum Trait : uint64_t {
   kCarriesStep = 1U << 26,  // of a spanning block (execute/block_step.h)
   // It uses no key, but can change what later commands of its transaction do or answer.
   kAffectsLater = 1U << 27,
-  // Two kinds of kCarriesTransaction, which only their gateway runs.
+  // Two kinds of blocks that only their gateway runs. A batch is a kind of kCarriesTransaction.
   kCarriesFlush = 1U << 28,
   kCarriesBatch = 1U << 29,
   // It shows entries of a stream, of which an incomplete region may lack earlier ones.

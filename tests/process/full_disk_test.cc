@@ -1,5 +1,6 @@
 // A full disk, in two ways: a small file system (needs the right to mount) and a limit of the file
 // size (needs nothing). Writes are refused and say why, reads go on, and room makes it whole again.
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <filesystem>
@@ -12,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/process/client.h"
+#include "tests/process/server_cluster.h"
 #include "tests/process/server_process.h"
 
 namespace cartwheel::full_disk_test {
@@ -130,6 +132,21 @@ TEST(FullDisk, OfASmallFileSystemStillStarts) {
   // Deleting makes room by itself, as soon as it is flushed.
   EXPECT_EQ(after.Call({"FLUSHALL"}), "OK");
   EXPECT_TRUE(Eventually([&] { return after.Call({"SET", "other", kValue}) == "OK"; }));
+}
+
+TEST(FullDisk, OfAllNodesOfAClusterStillTakesFlushAll) {
+  const std::array disks = {SmallFileSystem(16), SmallFileSystem(16), SmallFileSystem(16)};
+  if (!disks[0].mounted()) GTEST_SKIP() << "may not mount a file system";
+  ServerCluster nodes(3, {.of_all = {"--dyn-deadline", "1000"}});
+  for (int id = 0; const SmallFileSystem& disk : disks) nodes.Start(++id, {"--dir", disk.data()});
+  ASSERT_TRUE(nodes.AwaitAllUp());
+  Client client = nodes.Connect(1);
+  int stored = 0;
+  const auto store = [&] { return client.Call({"SET", std::to_string(stored), kValue}) == "OK"; };
+  while (Eventually(store, std::chrono::seconds(2))) ASSERT_LT(++stored, 1000);
+  EXPECT_GT(stored, 20);
+  EXPECT_TRUE(Eventually([&] { return client.Call({"FLUSHALL"}) == "OK"; }));
+  EXPECT_EQ(client.Call({"EXISTS", "0", "1"}), "0");
 }
 
 TEST(FullDisk, ToTheLastByteStillTakesDeletionsAndTheyMakeRoom) {

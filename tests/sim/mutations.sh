@@ -53,7 +53,7 @@ look_in_seeds() {  # a mutation, and the options
     nowait | forever | unread | grants-without-margin | \
       writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
     merges-beside-log | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
-    skips-validation | orders-no-teams | overtakes-* | resends-behind-later | batch-overtakes)
+    skips-validation | orders-no-teams | overtakes-* | resends-behind-later | batch-overtakes | passes-flush)
       runs=('--pipelines --nodes 5 --seeds 1000') ;;
     runs-before-caught-up) runs=('--model --nodes 3 --seeds 500') ;;
     shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;

@@ -74,7 +74,7 @@ void PipelineClients::SendWrite(Connection& connection) {
   using pipeline_clients::WriteOf;
   Sent& sent = connection.sent.emplace_back(Sent{.write = history_.writes.size(), .keys = {}});
   if (options_.has_blocks && random_.Percent(15)) {
-    const bool flushes = options_.flushes && random_.Percent(30);
+    const bool flushes = options_.flushes && random_.Percent(3);
     sent.keys = flushes ? options_.keys : DrawKeys(1 + random_.Below(3), false);
     std::vector<Caller::Words> commands;
     if (flushes) commands.push_back({"FLUSHDB"});

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "tests/sim/flush_clients.h"
 #include "tests/sim/pipeline_clients.h"
 
 namespace cartwheel::sim {
@@ -59,10 +61,19 @@ class World {
   }
   Host AnyHost() { return random_.Below(options_.nodes); }
 
+  void ForAllClients(const auto& visit) {
+    for (PipelineClients& each : clients_) visit(each);
+    if (flushers_) visit(*flushers_);
+  }
+
   // ---- episodes; each begins and ends with a healthy cluster
 
   void Episode() {
     for (int i = 0; i < 2; ++i) clients_.emplace_back(cluster_, random_, result_, DrawClients());
+    if (random_.Percent(30)) {
+      flushers_.emplace(cluster_, random_, result_, databases_++, std::array{AnyHost(), AnyHost()},
+                        options_.faults || options_.moves);
+    }
     Pass(Upto(kSecondUs / 10));
     if (options_.moves) ChangeOwners();
     if (options_.faults && options_.nodes >= 3) Strike();
@@ -73,13 +84,17 @@ class World {
       cluster_.Start(host);
     }
     Pass(kSecondUs / 5);
-    for (int i = 0; i < 6000 && !std::ranges::all_of(clients_, &PipelineClients::is_idle); ++i)
-      Pass(10'000, /*sends=*/false);
-    if (!std::ranges::all_of(clients_, &PipelineClients::is_idle))
-      result_.violations.push_back({"every command gets a reply", "", ""});
+    for (int i = 0; i < 6000 && !is_idle(); ++i) Pass(10'000, /*sends=*/false);
+    if (!is_idle()) result_.violations.push_back({"every command gets a reply", "", ""});
     AwaitHealth();
-    for (PipelineClients& each : clients_) each.Check();
+    ForAllClients([](auto& each) { each.Check(); });
     clients_.clear();
+    flushers_.reset();
+  }
+
+  bool is_idle() const {
+    return std::ranges::all_of(clients_, &PipelineClients::is_idle) &&
+           (!flushers_ || flushers_->is_idle());
   }
 
   PipelineClients::Options DrawClients() {
@@ -110,8 +125,8 @@ class World {
   void Pass(int64_t microseconds, bool sends = true) {
     for (const int64_t end_us = cluster_.now_us() + microseconds; cluster_.now_us() < end_us;) {
       cluster_.RunUntil(cluster_.now_us() + 1000);
-      for (PipelineClients& each : clients_) each.TakeReplies();
-      for (size_t i = 0; sends && i < clients_.size(); ++i) clients_[i].SendSome();
+      ForAllClients([](auto& each) { each.TakeReplies(); });
+      if (sends) ForAllClients([](auto& each) { each.SendSome(); });
     }
   }
 
@@ -149,9 +164,7 @@ class World {
     };
     const uint64_t fault = random_.Below(8);
     // A gateway that is cut off for long would be sloppy.
-    if (fault < 3) {
-      for (PipelineClients& each : clients_) each.Leave(host);
-    }
+    if (fault < 3) ForAllClients([host](auto& each) { each.Leave(host); });
     if (fault == 0) cluster_.Kill(host);
     if (fault == 1) cluster_.Stop(host);
     if (fault == 2 || fault == 3) {
@@ -185,6 +198,7 @@ class World {
   Cluster cluster_{DrawSetup()};
   WorldResult result_;
   std::deque<PipelineClients> clients_;
+  std::optional<FlushClients> flushers_;
   int databases_ = 0;
 };
 

@@ -1,6 +1,8 @@
 #include "server/blocks/spanning/block_attempt.h"
 
 #include <algorithm>
+#include <deque>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -79,11 +81,11 @@ Task<Reply> BlockAttempt::Run(const Action& action) {
 Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database database,
                                resp::Protocol protocol) {
   if (!failure_ && !IsPlanted(Mutation::kListsWithoutPattern))
-    co_await HoldPattern(database, request.pattern);
+    co_await HoldPattern(cluster::DatabaseSet().set(database), request.pattern);
   std::vector<Action> actions;
   for (const Part& part : parts_) {
     for (const StoredKey& key : part.keys) {
-      if (part.has_changes && key.first == database && !cluster::PatternIn(key.second))
+      if (part.has_changes && key.first == database && !cluster::IsBlockRecord(key.second))
         actions.push_back(Action::On(RefOf(key), Action::Kind::kPresence));
     }
   }
@@ -91,6 +93,7 @@ Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database databa
   if (calls_.tagging().has_pause()) Fail(ErrorReply(kKeysPaused));
   if (failure_) co_return *failure_;
   request.SetBatches(calls_.tagging().batches);
+  request.follows_flush = flushed_[database];
   std::vector<UnwrittenKey> unwritten;
   for (size_t i = 0; i < actions.size(); ++i) {
     if (const int64_t change = replies[i].summary.integer; change != 0)
@@ -104,8 +107,33 @@ Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database databa
   co_return reply;
 }
 
+// The patterns stop other writes until the commit. From then on the intents on the flush keys do,
+// which move with their partitions.
+Task<bool> BlockAttempt::Flush(cluster::DatabaseSet databases) {
+  storage::Check(databases.any(), "a flush names its databases");
+  co_await HoldPattern(databases, "*");
+  if (failure_) co_return false;
+  std::deque<std::string> keys;
+  std::map<size_t, Action> by_part;
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
+    const cluster::KeyRef ref{0, keys.emplace_back(cluster::FlushKey(partition, databases))};
+    const auto [at, is_new] = by_part.try_emplace(PartOf(partition));
+    is_new ? void(at->second = Action::On(ref, Action::Kind::kFlush))
+           : at->second.keys.push_back(ref);
+  }
+  std::vector<Action> actions;
+  for (auto& [part, action] : by_part) {
+    // A team that has formed meanwhile has no pattern.
+    if (parts_[part].keys.empty()) Fail(ErrorReply(kHoldsLost));
+    actions.push_back(std::move(action));
+  }
+  co_await RunOnAnyKeys(actions);
+  flushed_ |= databases;
+  co_return !failure_;
+}
+
 // Holds a pattern key at each team, in the two steps that holds.h explains.
-Task<bool> BlockAttempt::HoldPattern(cluster::Database database, std::string_view pattern) {
+Task<bool> BlockAttempt::HoldPattern(cluster::DatabaseSet databases, std::string_view pattern) {
   for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition) {
     // The block would stop the writes of all teams while it waits for one.
     if (!calls_.HasWayTo(partition)) {
@@ -117,8 +145,11 @@ Task<bool> BlockAttempt::HoldPattern(cluster::Database database, std::string_vie
     PartOf(partition);
   std::vector<StoredKey> keys;
   for (const Part& part : parts_) {
-    StoredKey key(database, cluster::PatternKey(part.partition, pattern));
-    if (!part.keys.contains(key)) keys.push_back(std::move(key));
+    for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
+      if (!databases[database]) continue;
+      StoredKey key(database, cluster::PatternKey(part.partition, pattern));
+      if (!part.keys.contains(key)) keys.push_back(std::move(key));
+    }
   }
   std::vector<Action> actions(keys.size());
   for (size_t i = 0; i < keys.size(); ++i)
@@ -177,8 +208,7 @@ bool BlockAttempt::has_changes() const {
 std::vector<StoredKey> BlockAttempt::keys() const {
   std::vector<StoredKey> keys;
   for (const Part& part : parts_) keys.insert(keys.end(), part.keys.begin(), part.keys.end());
-  std::erase_if(keys,
-                [](const StoredKey& key) { return cluster::PatternIn(key.second).has_value(); });
+  std::erase_if(keys, [](const StoredKey& key) { return cluster::IsBlockRecord(key.second); });
   return keys;
 }
 
@@ -234,7 +264,8 @@ Task<bool> BlockAttempt::CommitChanges() {
   NoteRefusals(prepared);
   if (failure_) co_return false;
 
-  if (!prepares.empty()) commit.body = EncodeOutcome(with_intents);
+  std::ranges::move(FlushKeysOf(anchor), std::back_inserter(with_intents));
+  if (!with_intents.empty()) commit.body = EncodeOutcome(with_intents);
   Reply committed = co_await calls_.Call(commit, options_);
   if (committed.summary.status == Status::kUncertain && !prepares.empty()) {
     const Verdict verdict = co_await FindVerdict(commit.keys[0], with_intents[0]);
@@ -242,7 +273,7 @@ Task<bool> BlockAttempt::CommitChanges() {
       committed = verdict == Verdict::kCommitted ? OkReply() : ErrorReply(kNoDecider);
   }
   committed.summary.status == Status::kUncertain ? Fail(committed) : NoteRefusals({&committed, 1});
-  if (failure_ || prepares.empty()) co_return !failure_;
+  if (failure_ || with_intents.empty()) co_return !failure_;
 
   const bool are_applied = co_await ApplyIntents();
   if (are_applied || IsPlanted(Mutation::kForgetsBeforeApplied))
@@ -279,17 +310,34 @@ Task<Verdict> BlockAttempt::FindVerdict(const StoredKey& outcome, const StoredKe
   co_return Verdict::kRuns;
 }
 
+std::vector<StoredKey> BlockAttempt::FlushKeysOf(size_t part) const {
+  std::vector<StoredKey> keys;
+  if (flushed_.none()) return keys;
+  std::ranges::copy_if(parts_[part].keys, std::back_inserter(keys),
+                       [](const StoredKey& key) { return cluster::FlushedBy(key.second).any(); });
+  return keys;
+}
+
+// A sweep takes as long as it has keys, so the deadline begins with the first failure.
 Task<bool> BlockAttempt::ApplyIntents() {
-  const int64_t until_us = calls_.now().monotonic_us + calls_.deadline_us();
+  std::optional<int64_t> until_us;
   for (;;) {
-    std::vector<BlockStep> steps;
+    std::vector<Task<bool>> steps;
     for (size_t part = 0; part < parts_.size(); ++part) {
-      if (!parts_[part].may_have_intents) continue;
-      for (BlockStep& step : ForIntents(StepKind::kApply, part)) steps.push_back(std::move(step));
+      for (BlockStep& step :
+           parts_[part].may_have_intents
+               ? ForIntents(StepKind::kApply, part)
+               : calls_.ForIntents(HeadOf(StepKind::kApply, part), FlushKeysOf(part)))
+        steps.push_back(calls_.Settle(std::move(step), options_));
     }
-    const std::vector<Reply> replies = co_await calls_.Call(steps, options_);
-    if (HaveAllSucceeded(replies)) co_return true;
-    if (calls_.now().monotonic_us >= until_us) co_return false;
+    bool have_all_ended = true;
+    for (Task<bool>& step : steps) {
+      const bool has_ended = co_await step;
+      have_all_ended &= has_ended;
+    }
+    if (have_all_ended) co_return true;
+    if (!until_us) until_us = calls_.now().monotonic_us + calls_.deadline_us();
+    if (calls_.now().monotonic_us >= *until_us) co_return false;
     co_await calls_.Sleep(kStepAgainAfterUs);
   }
 }

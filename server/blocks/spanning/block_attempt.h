@@ -31,6 +31,8 @@ class BlockAttempt {
   // Runs KEYS, SCAN or the like. It shows the block's own changes. Other
   // writes of keys that match its pattern wait from then on.
   Task<Reply> Walk(KeyspaceRequest request, cluster::Database database, resp::Protocol protocol);
+  // Deletes all keys of the databases. All commands on them wait until the last key is gone.
+  Task<bool> Flush(cluster::DatabaseSet databases);
 
   // Makes the attempt fail, unless it has failed before.
   void Fail(Reply error);
@@ -52,10 +54,10 @@ class BlockAttempt {
     cluster::Partition partition = 0;  // of its first key
     std::set<StoredKey> keys{};
     bool has_changes = false;
-    bool may_have_intents = false;
+    bool may_have_intents = false;  // on all its keys; the anchor has them only on flush keys
   };
 
-  Task<bool> HoldPattern(cluster::Database database, std::string_view pattern);
+  Task<bool> HoldPattern(cluster::DatabaseSet databases, std::string_view pattern);
   size_t PartOf(cluster::Partition partition);
   StepHead HeadOf(StepKind kind, size_t part) const;
   BlockStep StepOf(StepKind kind, size_t part) const;
@@ -64,6 +66,7 @@ class BlockAttempt {
   Task<bool> ConfirmReads();
   Task<bool> CommitChanges();
   Task<Verdict> FindVerdict(const StoredKey& outcome, const StoredKey& with_intent);
+  std::vector<StoredKey> FlushKeysOf(size_t part) const;
   Task<bool> ApplyIntents();
   void Abort();
 
@@ -72,6 +75,7 @@ class BlockAttempt {
   const CallOptions& options_;
   std::vector<Part> parts_;  // one for each branch
   std::optional<Reply> failure_;
+  cluster::DatabaseSet flushed_;
   uint32_t beats_ = 0;
   uint64_t random_state_ = head_.branch.block;
 };

@@ -6,6 +6,7 @@
 
 #include "cluster/record/string_bytes.h"
 #include "cluster/wire/change_codec.h"
+#include "server/blocks/spanning/sibling_export.h"
 #include "server/execute/block.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/cluster_errors.h"
@@ -36,8 +37,17 @@ Branch::~Branch() {
 
 void Branch::Hold(std::span<const cluster::KeyRef> keys) {
   for (const cluster::KeyRef& ref : keys) {
-    if (holds_.Take(ref, holder_)) keys_.emplace_back(ref.database, ref.key);
+    if (!holds_.Take(ref, holder_)) continue;
+    keys_.emplace_back(ref.database, ref.key);
+    DeleteIn(flushed_, ref);
   }
+}
+
+// The sweep of a flush spares the keys that the branch holds, since the block may write them again.
+void Branch::DeleteIn(cluster::DatabaseSet databases, const cluster::KeyRef& ref) {
+  if (!databases[ref.database] || cluster::IsBlockRecord(ref.key)) return;
+  if (const auto shown = Load(ref); !shown || *shown)
+    view_.Change(ref, cluster::Change::Delete(), began_.unix_ms);
 }
 
 cluster::Replica::Shown Branch::Load(const cluster::KeyRef& ref) {
@@ -53,12 +63,17 @@ Reply Branch::Run(const Action& action) {
     using enum Action::Kind;
     case kCommand: return RunCommand(action);
     case kState: return {StateOfKey(replica_, ref, began_.unix_ms).value_or("")};
-    case kExport: return Export(ref);
+    case kExport:
+    case kExportSiblings: return Export(ref, action.kind == kExportSiblings);
+    case kFlush:
+      for (const StoredKey& key : keys_) DeleteIn(cluster::FlushedBy(ref.key), RefOf(key));
+      flushed_ |= cluster::FlushedBy(ref.key);
+      return OkReply();
     case kImport: return Import(ref, action.words[1]);
     case kPresence: break;
   }
   const auto count = [](const cluster::Replica::Shown& shown) { return !shown || *shown ? 1 : 0; };
-  const int before = count(replica_.Read(ref, began_.unix_ms));
+  const int before = flushed_[ref.database] ? 0 : count(replica_.Read(ref, began_.unix_ms));
   return IntegerReply(count(Load(ref)) - before);
 }
 
@@ -76,7 +91,7 @@ Reply Branch::RunCommand(const Action& action) {
 }
 
 // Plans a COPY of the key onto itself.
-Reply Branch::Export(const cluster::KeyRef& ref) {
+Reply Branch::Export(const cluster::KeyRef& ref, bool with_siblings) {
   OperationRequest request{.keys = {ref, ref}, .operation = CopyOp{.replace = true}};
   Reply reply;
   resp::ReplyWriter writer(reply.bytes, resp::Protocol::kResp2);
@@ -85,7 +100,9 @@ Reply Branch::Export(const cluster::KeyRef& ref) {
       executor_.Run(request, {.view = &view_}, {.now = began_, .only_plans = true}, writer);
   view_.notices().resize(notices);
   reply.summary = outcome.summary;
-  if (!outcome.summary.is_error()) reply.bytes = cluster::EncodeChanges(outcome.changes);
+  if (outcome.summary.is_error()) return reply;
+  reply.bytes = cluster::EncodeChanges(outcome.changes);
+  if (with_siblings) AddSiblings(replica_, ref, began_.unix_ms, reply.bytes);
   return reply;
 }
 
@@ -101,23 +118,43 @@ Reply Branch::Import(const cluster::KeyRef& ref, std::string_view bytes) {
 
 // ---- intents
 
-std::vector<std::string> Branch::Intents(std::string_view outcome, Ordering ordering) {
+Branch::KeyIntents Branch::Intents(std::string_view outcome, Ordering ordering) {
   std::map<cluster::KeyRef, std::span<const cluster::Change>, KeyBefore> changed;
   for (const KeyView::Changed& each : view_.changes()) changed[each.ref] = each.changes;
-  std::vector<std::string> intents;
+  KeyIntents intents = IntentsOfFlush(outcome);
   for (const StoredKey& key : keys_) {
     const cluster::KeyRef ref = RefOf(key);
+    if (cluster::FlushedBy(ref.key).any()) continue;
     const std::span<const cluster::Change> changes = changed[ref];
     const cluster::Change whole = WholeString(ref, changes);
     const auto made = whole.kind() == cluster::Change::Kind::kNone ? changes : std::span(&whole, 1);
     const bool replaces = std::ranges::any_of(made, [](const cluster::Change& change) {
       return change.replaces_all() || change.kind() == cluster::Change::Kind::kSplice;
     });
-    intents.push_back(EncodeIntent({.outcome = outcome,
-                                    .at_ms = began_.unix_ms,
-                                    .seen = replaces ? SeenOf(ref) : cluster::Seen(),
-                                    .changes = cluster::EncodeChanges(made),
-                                    .ordering = ordering}));
+    intents.emplace_back(ref, EncodeIntent({.outcome = outcome,
+                                            .at_ms = began_.unix_ms,
+                                            .seen = replaces ? SeenOf(ref) : cluster::Seen(),
+                                            .changes = cluster::EncodeChanges(made),
+                                            .ordering = ordering}));
+  }
+  return intents;
+}
+
+Branch::KeyIntents Branch::IntentsOfFlush(std::string_view outcome) const {
+  KeyIntents intents;
+  if (flushed_.none()) return intents;
+  std::map<cluster::Partition, Sweep> sweeps;
+  for (const StoredKey& key : keys_) {
+    if (!cluster::IsBlockRecord(key.second))
+      sweeps[cluster::PartitionOfKey(key.second)].spared.push_back(key);
+  }
+  for (const StoredKey& key : keys_) {
+    if (cluster::FlushedBy(key.second).none()) continue;
+    Sweep& sweep = sweeps[cluster::PartitionOfKey(key.second)];
+    std::ranges::sort(sweep.spared);
+    intents.emplace_back(
+        RefOf(key),
+        EncodeIntent({.outcome = outcome, .at_ms = began_.unix_ms, .changes = EncodeSweep(sweep)}));
   }
   return intents;
 }

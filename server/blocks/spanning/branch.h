@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/blocks/spanning/formats.h"
@@ -27,17 +28,23 @@ class Branch {
 
   void Hold(std::span<const cluster::KeyRef> keys);
   Reply Run(const Action& action);
-  // Returns the value of an intent for each of keys(). No action may follow.
-  std::vector<std::string> Intents(std::string_view outcome, Ordering ordering);
+  // Both return the values of intents, each with its key: one for each of keys(), or only for the
+  // flush keys. No action may follow.
+  using KeyIntents = std::vector<std::pair<cluster::KeyRef, std::string>>;
+  KeyIntents Intents(std::string_view outcome, Ordering ordering);
+  KeyIntents IntentsOfFlush(std::string_view outcome) const;
 
   const std::vector<StoredKey>& keys() const { return keys_; }
+  cluster::DatabaseSet flushed() const { return flushed_; }
+  bool has_changes() const { return view_.has_changes() || flushed_.any(); }
   KeyView& view() { return view_; }
   int64_t began_ms() const { return began_.unix_ms; }
 
  private:
   cluster::Replica::Shown Load(const cluster::KeyRef& ref);
   Reply RunCommand(const Action& action);
-  Reply Export(const cluster::KeyRef& ref);
+  void DeleteIn(cluster::DatabaseSet databases, const cluster::KeyRef& ref);
+  Reply Export(const cluster::KeyRef& ref, bool with_siblings);
   Reply Import(const cluster::KeyRef& ref, std::string_view bytes);
   cluster::Change WholeString(const cluster::KeyRef& ref, std::span<const cluster::Change> changes);
   cluster::Seen SeenOf(const cluster::KeyRef& ref);
@@ -48,6 +55,7 @@ class Branch {
   Holds::Holder holder_;
   cluster::Time began_;
   std::vector<StoredKey> keys_;
+  cluster::DatabaseSet flushed_;
   KeyView view_{replica_};
   cluster::Loaded loaded_;  // scratch, reused
 };

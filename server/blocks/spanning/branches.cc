@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/wire/change_codec.h"
+#include "server/blocks/spanning/sweep.h"
 #include "server/peers/cluster_errors.h"
 #include "storage/check.h"
 #include "storage/mutation.h"
@@ -47,6 +48,17 @@ class Branches::Writes {
   void Add(const cluster::KeyRef& ref, Change change) {
     all_.push_back({ref, std::span(&changes_.emplace_front().emplace_back(std::move(change)), 1)});
   }
+  // Adds the records of the intents, and returns the bytes of their values.
+  size_t Add(const StepHead& head, Branch::KeyIntents intents) {
+    size_t bytes = 0;
+    for (auto& [ref, intent] : intents) {
+      const cluster::BlockRecordName name{
+          .scope = head.scope, .block = head.branch.block, .ref = ref};
+      bytes += intent.size();
+      Add({0, Keep(name.Encode())}, Change::PutOwned(std::move(intent), cluster::kNoExpiry));
+    }
+    return bytes;
+  }
   std::span<const KeyView::Changed> all() const { return all_; }
 
  private:
@@ -77,6 +89,7 @@ void Branches::Run(const Step& step, cluster::Time now) {
     case kRenew: return coordinator_.AnswerBlock(step.id, OkReply());
     case kPrepare: return Prepare(step, *open, now);
     case kAsk: return Ask(step, now);
+    case kSweep: return SweepSome(step, now);
     case kCommit: Commit(step, *open->branch, now); break;
     case kApply: Apply(step, open, now); break;
     case kErase: Erase(step, now); break;
@@ -99,12 +112,39 @@ Branches::Open* Branches::Find(const Step& step) {
 // The step has its term only for the key that it names. Other keys may have moved to another team.
 bool Branches::MayEnd(const Step& step, Open& open) {
   const cluster::Partition first = cluster::PartitionOfKey(step.keys[0].key);
-  return std::ranges::all_of(open.branch->keys(), [&](const StoredKey& key) {
+  return MayFlush(step, *open.branch) &&
+         std::ranges::all_of(open.branch->keys(), [&](const StoredKey& key) {
+           const cluster::Partition partition = cluster::PartitionOfKey(key.second);
+           return node_.ring().teams().AreOfOne(partition, first) &&
+                  (step.term == cluster::kNoTerm || node_.teams().Holds(partition, step.term)) &&
+                  open.branch->view().Resume(RefOf(key));
+         });
+}
+
+// Whether nothing can write a flushed key behind the branch's patterns. A coordinator that lacks
+// keys may lack an intent too, a partition may have moved here with one, and a large COPY may still
+// write its slices.
+bool Branches::MayFlush(const Step& step, const Branch& branch) {
+  if (branch.flushed().none()) return true;
+  cluster::PartitionSet partitions;
+  for (const StoredKey& key : branch.keys()) {
+    if (cluster::FlushedBy(key.second).none()) continue;
     const cluster::Partition partition = cluster::PartitionOfKey(key.second);
-    return node_.ring().teams().AreOfOne(partition, first) &&
-           (step.term == cluster::kNoTerm || node_.teams().Holds(partition, step.term)) &&
-           open.branch->view().Resume(RefOf(key));
-  });
+    if (!HasAllKeys(step, partition)) return false;
+    partitions.set(partition);
+  }
+  const cluster::BlockRecords& records = replica_.block_records();
+  const auto is_in_the_way = [&](const auto& each) {
+    const cluster::BlockRecordName& name = each.second.name;
+    return name.kind == cluster::BlockRecordName::Kind::kIntent && records.IsInScope(name.scope) &&
+           !cluster::IsBlockRecord(name.ref.key) && branch.flushed()[name.ref.database] &&
+           partitions[cluster::PartitionOfKey(name.ref.key)];
+  };
+  return !replica_.page_work().has_holds() && std::ranges::none_of(records.all(), is_in_the_way);
+}
+
+bool Branches::HasAllKeys(const Step& step, cluster::Partition partition) {
+  return step.term == cluster::kNoTerm || node_.teams().IsCurrent(partition, {.r = 1});
 }
 
 // The number 0 stands for all branches of the block.
@@ -165,7 +205,9 @@ Reply Branches::RunActions(const Step& step, Branch& branch) {
     if (!view.spoiled_by().empty()) return ErrorReply(view.spoiled_by());
     if (replies.bytes.size() > most_bytes) return ErrorReply(kBranchTooLarge);
   }
-  replies.summary.integer = view.has_changes() ? 1 : 0;
+  const bool flushes = std::ranges::count(*actions, Action::Kind::kFlush, &Action::kind) > 0;
+  if (flushes && !MayFlush(step, branch)) return ErrorReply(kHoldsLost);
+  replies.summary.integer = branch.has_changes() ? 1 : 0;
   return replies;
 }
 
@@ -182,29 +224,22 @@ void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
   storage::Check(!open.is_prepared, "a branch is prepared once");
   open.is_prepared = true;
   Branch& branch = *open.branch;
-  std::vector<std::string> intents = branch.Intents(step.args.back(), step.step->ordering);
-  if (IsPlanted(Mutation::kNoIntentForReadKey) && !branch.view().has_changes()) {
-    intents.clear();
-    Drop(step.step->branch);
-  }
   Writes writes;
-  size_t bytes = 0;
-  for (size_t i = 0; i < intents.size(); ++i) {
-    const cluster::BlockRecordName name{.scope = step.step->scope,
-                                        .block = step.step->branch.block,
-                                        .ref = RefOf(branch.keys()[i])};
-    bytes += intents[i].size();
-    writes.Add({0, writes.Keep(name.Encode())}, Change::Put(intents[i], cluster::kNoExpiry));
-  }
-  if (bytes > kMostBranchBytes)
+  if (IsPlanted(Mutation::kNoIntentForReadKey) && !branch.has_changes()) {
+    Drop(step.step->branch);
+  } else if (writes.Add(*step.step, branch.Intents(step.args.back(), step.step->ordering)) >
+             kMostBranchBytes) {
     return coordinator_.AnswerBlock(step.id, ErrorReply(kBranchTooLarge));
+  }
   coordinator_.EndBlock(step.id, OkReply(), writes.all(), {}, {}, now);
 }
 
+// A flush takes many steps, so it has intents at the anchor too.
 void Branches::Commit(const Step& step, Branch& branch, cluster::Time now) {
   Writes writes(branch.view().changes());
   if (const std::string_view outcome = step.args.back(); !outcome.empty())
     writes.Add(step.keys[0], Change::Put(outcome, cluster::kNoExpiry));
+  writes.Add(*step.step, branch.IntentsOfFlush(step.keys[0].key));
   now.unix_ms = branch.began_ms();
   coordinator_.EndBlock(step.id, OkReply(), writes.all(), std::move(branch.view().notices()), {},
                         now);
@@ -228,6 +263,42 @@ void Branches::Apply(const Step& step, const Open* open, cluster::Time now) {
   }
   coordinator_.EndBlock(step.id, OkReply(), writes.all(),
                         open == nullptr ? Notices() : std::move(open->branch->view().notices()), {},
+                        now);
+}
+
+// Each intent goes with the last of its keys, or stores how far it has got. So a step may be
+// repeated, and one that comes too late deletes nothing.
+void Branches::SweepSome(const Step& step, cluster::Time now) {
+  Writes writes;
+  SweptKeys swept(replica_);
+  size_t ended = 0;
+  for (; ended < step.step->databases.size(); ++ended) {
+    const cluster::KeyRef& record = step.keys[ended];
+    const auto stored = replica_.Read(record, now.unix_ms);
+    if (stored && !*stored) continue;
+    const auto name = cluster::BlockRecordName::Decode(record.key);
+    auto intent = stored ? DecodeIntent(writes.Keep(std::string((*stored)->bytes))) : std::nullopt;
+    auto sweep = intent ? DecodeSweep(intent->changes) : std::nullopt;
+    if (!sweep || !name || cluster::FlushedBy(name->ref.key).none())
+      return coordinator_.AnswerBlock(step.id, ErrorReply(kDamagedBlockRecord));
+    if (!HasAllKeys(step, cluster::PartitionOfKey(record.key)))
+      return coordinator_.AnswerBlock(step.id, ErrorReply(kNoDecider));
+    if (!swept.Add(name->ref.key, *sweep)) {
+      intent->changes = writes.Keep(EncodeSweep(*sweep));
+      writes.Add(record, Change::PutOwned(EncodeIntent(*intent), cluster::kNoExpiry));
+      break;
+    }
+    writes.Add(record, Change::Delete());
+  }
+  // The deletion of a damaged record would not cover what the other owners have.
+  std::vector<StoredKey> to_read;
+  for (const StoredKey& key : swept.keys()) {
+    if (replica_.IsDamaged(RefOf(key)) && std::ranges::count(step.keys, RefOf(key)) == 0)
+      to_read.push_back(key);
+    writes.Add(RefOf(key), Change::Delete());
+  }
+  if (!to_read.empty()) return coordinator_.AddKeys(step.id, to_read, now);
+  coordinator_.EndBlock(step.id, IntegerReply(static_cast<int64_t>(ended)), writes.all(), {}, {},
                         now);
 }
 

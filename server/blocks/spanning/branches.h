@@ -45,12 +45,15 @@ class Branches {
 
   Open* Find(const Step& step);
   bool MayEnd(const Step& step, Open& open);
+  bool MayFlush(const Step& step, const Branch& branch);
+  bool HasAllKeys(const Step& step, cluster::Partition partition);
   void Drop(BranchId id);
   Reply RunActions(const Step& step, Branch& branch);
   void Answer(const Step& step, Reply reply, cluster::Time now);
   void Prepare(const Step& step, Open& open, cluster::Time now);
   void Commit(const Step& step, Branch& branch, cluster::Time now);
   void Apply(const Step& step, const Open* open, cluster::Time now);
+  void SweepSome(const Step& step, cluster::Time now);
   void Erase(const Step& step, cluster::Time now);
   void Ask(const Step& step, cluster::Time now);
 

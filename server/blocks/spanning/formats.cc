@@ -13,7 +13,7 @@ void FormatField(auto& io) {
 }
 
 void ActionFields(auto& io, auto& action) {
-  io.U8(action.kind).Require(action.kind <= Action::Kind::kPresence);
+  io.U8(action.kind).Require(action.kind <= Action::Kind::kExportSiblings);
   io.DatabaseNumber(action.database).U8(action.protocol);
   io.Require(action.protocol == resp::Protocol::kResp2 ||
              action.protocol == resp::Protocol::kResp3);
@@ -38,6 +38,11 @@ void IntentFields(auto& io, auto& intent) {
 void OutcomeFields(auto& io, auto& keys) {
   FormatField(io);
   io.ListOf(keys, [&](auto& key) { io.DatabaseNumber(key.first).Bytes(key.second); });
+}
+
+void SweepFields(auto& io, auto& sweep) {
+  io.DatabaseNumber(sweep.database).Varint(sweep.from).Require(sweep.from < cluster::kEndPlace);
+  OutcomeFields(io, sweep.spared);
 }
 
 template <typename Value>
@@ -84,6 +89,20 @@ std::optional<Intent> DecodeIntent(std::string_view bytes) {
   cluster::MessageReader in(bytes);
   IntentFields(in, intent);
   return IfWhole(in, intent);
+}
+
+std::string EncodeSweep(const Sweep& sweep) {
+  std::string bytes;
+  cluster::MessageWriter out(bytes);
+  SweepFields(out, sweep);
+  return bytes;
+}
+
+std::optional<Sweep> DecodeSweep(std::string_view bytes) {
+  Sweep sweep;
+  cluster::MessageReader in(bytes);
+  SweepFields(in, sweep);
+  return IfWhole(in, sweep);
 }
 
 std::string EncodeOutcome(std::span<const StoredKey> keys) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/base/scan_place.h"
 #include "cluster/record/container.h"
 #include "resp/reply_writer.h"
 #include "server/client/key_map.h"
@@ -25,6 +26,8 @@ struct Action {
     kExport = 2,    // replies changes that build the key's value, or none if it has no value
     kImport = 3,    // makes the changes in the second word
     kPresence = 4,  // replies 1 if the block has created the key, -1 if it has deleted it, or 0
+    kFlush = 5,     // deletes all keys of the databases that its flush key names
+    kExportSiblings = 6,  // as kExport, and the changes also build the siblings of the value
   };
   Kind kind = Kind::kCommand;
   cluster::Database database = 0;
@@ -53,6 +56,15 @@ struct Intent {
 };
 std::string EncodeIntent(const Intent& intent);
 std::optional<Intent> DecodeIntent(std::string_view bytes);
+
+// How far the intent on a flush key has got. It takes the place of the intent's changes.
+struct Sweep {
+  cluster::Database database = 0;   // the earlier databases have no keys left
+  cluster::ScanPlace from = 0;      // nor has this one before this place
+  std::vector<StoredKey> spared{};  // the block's own keys, in order; each has its own changes
+};
+std::string EncodeSweep(const Sweep& sweep);
+std::optional<Sweep> DecodeSweep(std::string_view bytes);
 
 // An outcome lists the keys that have intents.
 std::string EncodeOutcome(std::span<const StoredKey> keys);

@@ -102,8 +102,8 @@ Task<bool> Recovery::Resolve(Found found, bool has_all_intents) {
   bool is_done = true;
   const std::vector<BlockStep> steps = calls_.ForIntents(found.head, found.with_intents);
   for (const BlockStep& step : steps) {
-    const Reply reply = co_await calls_.Call(step, options);
-    is_done &= !reply.summary.is_error();
+    const bool has_ended = co_await calls_.Settle(step, options);
+    is_done &= has_ended;
   }
   on_outcome.head.kind = StepKind::kErase;
   if (is_done && has_all_intents) calls_.Tell(on_outcome, options.levels);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
-#include "server/blocks/spanning/flush.h"
 #include "server/blocks/spanning/swap.h"
 #include "server/invoke/client_words.h"
 #include "server/peers/cluster_errors.h"
@@ -25,6 +24,9 @@ constexpr int64_t kMostTimeLimits = 10;
 
 constexpr std::string_view kSpansTooLong =
     "ERR the script has held keys of several nodes for ten times lua-time-limit; nothing was done";
+constexpr std::string_view kFlushInUpgrade =
+    "TRYAGAIN a transaction can flush a database when all members run release 0.5; nothing was "
+    "done. Send the flush by itself";
 constexpr std::string_view kCannotPause =
     "ERR a script on keys of several nodes cannot call commands from a callback of C code, such "
     "as the reader of load; nothing was done";
@@ -42,12 +44,15 @@ SpanningBlock::SpanningBlock(const Parts& parts, const DecisionAttempts::Decisio
                .writes = &writes_} {
   request_.args.List(args_);
   const Command& command = *request_.command;
+  auto program = BlockProgram::Of(command, args_);
+  storage::Check(program.has_value(), "this node has encoded the block, and checked its commands");
+  program_.emplace(*std::move(program));
   const bool is_plain = command.parse != nullptr || command.HasTrait(kCarriesBatch);
   if (is_plain) ordering_ = OrderingOf(command, args_);
-  // Reads and writes that merge stay in their client's region.
-  options_.levels.decides_locally |=
-      ordering_ < Ordering::kInHome && !command.HasTrait(kShowsEntries) &&
-      !options_.levels.writes_in_home && !parts.member.node().ring().is_home();
+  if (options_.levels.writes_in_home || parts.member.node().ring().is_home()) return;
+  // Reads and writes that merge stay in their client's region, and so does a flush by itself.
+  options_.levels.decides_locally |= &command == &kFlushBlock || (ordering_ < Ordering::kInHome &&
+                                                                  !command.HasTrait(kShowsEntries));
 }
 
 void SpanningBlock::Beat() {
@@ -72,10 +77,9 @@ Task<Reply> SpanningBlock::Run() {
 }
 
 bool SpanningBlock::HasScript() const {
-  if (request_.command->HasTrait(kCarriesBatch)) return false;
-  if (!request_.command->HasTrait(kCarriesTransaction)) return IsBlock(*request_.command);
-  return std::ranges::any_of(DecodeTransaction(args_[1])->commands,
-                             [](const auto& args) { return IsBlock(*FindByArgs(args)); });
+  return std::ranges::any_of(program_->lines(), [](const BlockProgram::Line& line) {
+    return line.command->program != Program::kNone;
+  });
 }
 
 // Whether its gateway has another way for it while a team has no majority: by team, or singly.
@@ -139,51 +143,58 @@ Task<Reply> SpanningBlock::BeginAttempt() {
   commands_.emplace(*attempt_, parts_.replica, parts_.executor, parts_.calls.now());
   block_.Begin({client.database, client.protocol, client.user, 0, parts_.member.self()}, no_keys_,
                parts_.now);
-  const Command& command = *request_.command;
-  return command.HasTrait(kCarriesTransaction) ? RunTransaction()
-                                               : RunCommand(command, args_, client.protocol);
+  return RunProgram();
 }
 
-// ---- transactions
+// ---- the program
 
-// This node has encoded the transaction, and has checked and counted its commands.
-Task<Reply> SpanningBlock::RunTransaction() {
+Task<Reply> SpanningBlock::RunProgram() {
   storage::Check(attempt_.has_value() && commands_.has_value(), "an attempt has begun");
   const resp::Protocol protocol = request_.options.protocol;
-  const ForwardedTransaction transaction = *DecodeTransaction(args_[1]);
-  const bool are_unchanged = co_await AreUnchanged(transaction);
-  if (!are_unchanged) co_return NullArrayReply(protocol);
   Reply all;
-  resp::ReplyWriter(all.bytes, protocol).Array(transaction.commands.size());
-  for (std::span rest(transaction.commands); !rest.empty() && !attempt_->has_failed();) {
-    std::vector<KeyCommand> on_keys;
-    for (; !rest.empty() && FindByArgs(rest[0])->parse != nullptr; rest = rest.subspan(1))
-      on_keys.push_back({FindByArgs(rest[0]), rest[0], block_.session().database, protocol});
-    const std::vector<Reply> replies = co_await commands_->Run(on_keys);
-    for (const Reply& reply : replies) all.bytes += reply.bytes;
-    if (!rest.empty()) {
-      const Reply reply = co_await RunCommand(*FindByArgs(rest[0]), rest[0], protocol);
-      all.bytes += reply.bytes;
-      rest = rest.subspan(1);
+  bool is_unchanged = true;
+  if (!program_->watched().empty()) is_unchanged = co_await AreUnchanged();
+  program_->Begin(is_unchanged, protocol, all);
+  for (auto lines = program_->Next(); !lines.empty() && !attempt_->has_failed();
+       lines = program_->Next()) {
+    if (lines[0].is_on_keys()) {
+      std::vector<KeyCommand> on_keys;
+      on_keys.reserve(lines.size());
+      for (const BlockProgram::Line& line : lines)
+        on_keys.push_back({line.command, line.args, block_.session().database, protocol});
+      std::vector<Reply> replies = co_await commands_->Run(on_keys);
+      for (Reply& reply : replies) program_->Add(std::move(reply), all);
+    } else {
+      Reply reply = co_await RunCommand(*lines[0].command, lines[0].args, protocol);
+      program_->Add(std::move(reply), all);
     }
-    if (all.bytes.size() > ExecReplySize::kMostBytes)
-      attempt_->Fail(ErrorReply(ExecReplySize::kNotRun));
+    if (const auto error = program_->WhyNotGoOn(all); !error.empty())
+      attempt_->Fail(ErrorReply(error));
   }
   co_return all;
 }
 
-Task<bool> SpanningBlock::AreUnchanged(const ForwardedTransaction& transaction) {
+Task<bool> SpanningBlock::AreUnchanged() {
   std::vector<Action> actions;
-  actions.reserve(transaction.watched.size());
+  actions.reserve(program_->watched().size());
   std::forward_list<std::string> names;
-  for (const ForwardedTransaction::Watched& watched : transaction.watched) {
+  for (const ForwardedTransaction::Watched& watched : program_->watched()) {
     names.push_front(parts_.member.tagging().StoredNameOf(watched.ref));
     actions.push_back(Action::On({watched.ref.database, names.front()}, Action::Kind::kState));
   }
   const std::vector<Reply> states = co_await attempt_->Run(actions);
   co_return IsPlanted(Mutation::kIgnoresWatch) ||
-      std::ranges::equal(states, transaction.watched, {}, &Reply::bytes,
+      std::ranges::equal(states, program_->watched(), {}, &Reply::bytes,
                          &ForwardedTransaction::Watched::state);
+}
+
+Task<bool> SpanningBlock::Flush(WalkKind kind) {
+  storage::Check(kind == WalkKind::kFlushAll || kind == WalkKind::kFlushDb, "it is a flush");
+  if (!parts_.member.node().peers().version().AllSpeak(cluster::kExactProtocol))
+    attempt_->Fail(ErrorReply(kFlushInUpgrade));
+  cluster::DatabaseSet databases;
+  return attempt_->Flush(kind == WalkKind::kFlushAll ? databases.set()
+                                                     : databases.set(block_.session().database));
 }
 
 // Runs any command of the block.
@@ -195,6 +206,10 @@ Task<Reply> SpanningBlock::RunCommand(const Command& command, Args args, resp::P
     const auto pair = ParseDatabasePair(args.last(2), parts_.config.databases);
     if (!pair) co_return ErrorReply(pair.error());
     co_return co_await SwapOverTeams(*pair, parts_.member.tagging(), *attempt_);
+  }
+  if (&command == &kFlushBlock) {
+    co_await Flush(FindCommand(args[1])->walk);
+    co_return OkReply();
   }
   if (IsBlock(command)) co_return co_await RunScript(command, args);
   if (command.parse != nullptr) {
@@ -210,11 +225,7 @@ Task<Reply> SpanningBlock::RunCommand(const Command& command, Args args, resp::P
   if (command.walk != WalkKind::kNone) {
     const auto request = ParseKeyspaceRequest(command, args);
     if (!request) co_return ErrorReply(request.error());
-    const bool is_of_all = request->kind == WalkKind::kFlushAll;
-    const size_t end = is_of_all ? cluster::kMaxDatabases : session.database + 1;
-    for (size_t each = is_of_all ? 0 : session.database; each < end; ++each)
-      co_await FlushInBlock(static_cast<cluster::Database>(each), parts_.member.tagging(),
-                            *attempt_);
+    co_await Flush(request->kind);
     if (attempt_->has_failed()) co_return Reply();
   }
   Reply reply;

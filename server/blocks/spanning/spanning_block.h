@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "server/blocks/block_program.h"
 #include "server/blocks/block_runner.h"
 #include "server/blocks/block_samples.h"
 #include "server/blocks/block_session.h"
@@ -60,8 +61,9 @@ class SpanningBlock final : ScriptHost {
   bool MayRunOtherwise() const;
   Task<Reply> MakeAttempts();
   Task<Reply> BeginAttempt();
-  Task<Reply> RunTransaction();
-  Task<bool> AreUnchanged(const ForwardedTransaction& transaction);
+  Task<Reply> RunProgram();
+  Task<bool> AreUnchanged();
+  Task<bool> Flush(WalkKind kind);
   Task<Reply> RunScript(const Command& command, Args args);
   bool HasRunFor(int64_t time_limits) const;
   Task<Reply> RunAnnounced();
@@ -70,6 +72,7 @@ class SpanningBlock final : ScriptHost {
   const Parts& parts_;
   DecisionAttempts::Decision request_;
   std::vector<std::string_view> args_;           // views into `request_`
+  std::optional<BlockProgram> program_;          // of `args_`
   Ordering ordering_ = Ordering::kLinearizable;  // as in StepHead
   uint64_t random_state_;
   BlockAge age_;

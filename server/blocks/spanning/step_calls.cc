@@ -23,6 +23,17 @@ Task<Reply> StepCalls::Call(const BlockStep& step, const CallOptions& options) {
   co_return std::move(replies[0]);
 }
 
+Task<bool> StepCalls::Settle(BlockStep step, const CallOptions& options) {
+  while (!step.keys.empty()) {
+    const Reply reply = co_await Call(step, options);
+    if (reply.summary.is_error()) co_return false;
+    if (step.head.kind != StepKind::kSweep) break;
+    const int64_t ended = std::clamp<int64_t>(reply.summary.integer, 0, std::ssize(step.keys));
+    step.keys.erase(step.keys.begin(), step.keys.begin() + ended);
+  }
+  co_return true;
+}
+
 void StepCalls::Tell(const BlockStep& step, const cluster::Levels& levels) {
   Send(step, ReplyPlace{}, {.levels = levels});
 }
@@ -71,14 +82,21 @@ std::vector<BlockStep> StepCalls::ForIntents(const StepHead& head,
   std::vector<cluster::Partition> partitions;  // one of each step
   for (const StoredKey& key : keys) {
     const cluster::Partition partition = cluster::PartitionOfKey(key.second);
+    const bool sweeps = head.kind == StepKind::kApply && cluster::FlushedBy(key.second).any();
+    const StepKind kind = sweeps ? StepKind::kSweep : head.kind;
     size_t i = 0;
-    while (i < steps.size() && !routing().HaveOneTeam(partitions[i], partition)) ++i;
+    while (i < steps.size() &&
+           !(steps[i].head.kind == kind && routing().HaveOneTeam(partitions[i], partition)))
+      ++i;
     if (i == steps.size()) {
       steps.push_back({head});
+      steps[i].head.kind = kind;
+      // A sweep deletes as DEL does, so that later writes of its keys may be sloppy.
+      if (sweeps) steps[i].head.ordering = Ordering::kLikeKey;
       partitions.push_back(partition);
     }
     steps[i].AddRecord(cluster::BlockRecordName::Kind::kIntent, RefOf(key));
-    if (head.kind == StepKind::kApply) steps[i].keys.push_back(key);
+    if (kind == StepKind::kApply) steps[i].keys.push_back(key);
   }
   return steps;
 }

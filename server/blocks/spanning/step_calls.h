@@ -33,6 +33,9 @@ class StepCalls {
   // Sends all steps at once, and returns their replies in the same order.
   Task<std::vector<Reply>> Call(std::span<const BlockStep> steps, const CallOptions& options);
   Task<Reply> Call(const BlockStep& step, const CallOptions& options);
+  // Sends a step of ForIntents, and again while a sweep has keys left. Returns whether the intents
+  // have ended.
+  Task<bool> Settle(BlockStep step, const CallOptions& options);
   // Sends a step whose reply does not matter: if it is lost, a timeout or the Recovery does its
   // work.
   void Tell(const BlockStep& step, const cluster::Levels& levels);
@@ -42,7 +45,7 @@ class StepCalls {
   SuspendInto Sleep(int64_t microseconds);
 
   // Returns steps with `head`, of the kind kApply or kErase, for the intents on `keys`. Each step
-  // has keys of one team, as the teams are now.
+  // has keys of one team, as the teams are now. The intents of a flush are applied by kSweep.
   std::vector<BlockStep> ForIntents(const StepHead& head, std::span<const StoredKey> keys) const;
 
   // Sets now(), and lets the tasks go on. Returns false if there was nothing to do.

@@ -50,7 +50,7 @@ cluster::TellBatch BatchAnswers::Answer(const cluster::AskBatch& ask, int64_t no
     const auto shown = replica_.Load(ref, now_ms, loaded, cluster::Items::kMayStayPacked);
     if (shown && !*shown && replica_.Owns(ref)) continue;
     const uint64_t its_bytes = BytesOf(ref);
-    const bool may_move = its_bytes <= kLargestKey && !HasSiblings(ref, now_ms);
+    const bool may_move = its_bytes <= kLargestKey;
     const auto state = may_move && is_paused ? StateOfKey(replica_, ref, now_ms) : "";
     if (!shown || !state) return {.id = ask.id, .obstacle = "has a damaged key"};
     answer.keys.push_back({key.first, key.second, *state, may_move});
@@ -71,6 +71,8 @@ std::string_view BatchAnswers::FindObstacle() const {
   }
   if (HasBlockOnPausedKey()) return "has an unfinished block on a paused key";
   if (member_.tagging().change->step == cluster::Retagging::Step::kMoves) return {};
+  if (!node.peers().version().AllSpeak(cluster::kExactProtocol))
+    return "waits until all members run release 0.5";
   if (config_.dyn_read_only || node.is_full()) return "takes no writes";
   const auto is_away = [&](const cluster::Member& each) {
     return !node.routing().Serves(each.node);
@@ -126,26 +128,6 @@ uint64_t BatchAnswers::BytesOf(const cluster::KeyRef& ref) {
   const cluster::LargeCollection* const large = replica_.pages().Find(ref);
   const uint64_t in_pages = large == nullptr ? 0 : large->directory.bytes();
   return in_pages + ref.key.size() + replica_.RecordBytes(ref);
-}
-
-// A copy has only the values that commands show. A member of a set has no value to lose.
-bool BatchAnswers::HasSiblings(const cluster::KeyRef& ref, int64_t now_ms) {
-  const auto has_hidden_item = [](const cluster::Container& container) {
-    return container.has_siblings &&
-           (container.elements.empty() || container.elements.front().type != cluster::Type::kSet);
-  };
-  cluster::Loaded loaded;
-  if (!replica_.Load(ref, now_ms, loaded, cluster::Items::kMayStayPacked)) return false;
-  if (loaded.siblings.size() > 1 || has_hidden_item(loaded.container())) return true;
-  const cluster::LargeCollection* const large = replica_.LargeOf(loaded);
-  if (large == nullptr || large->type == cluster::Type::kList) return false;
-  cluster::StoredRecord page;
-  for (const auto* entry = large->directory.From(cluster::kFirstPlace); entry != nullptr;
-       entry = large->directory.Behind(entry->range)) {
-    replica_.pages().Load(*large, entry->range, page);
-    if (has_hidden_item(page.container)) return true;
-  }
-  return false;
 }
 
 }  // namespace cartwheel::server

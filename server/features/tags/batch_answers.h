@@ -43,7 +43,6 @@ class BatchAnswers {
   bool HasBlockOnPausedKey() const;
   std::vector<StoredKey> ListOldNames(cluster::ScanPlace& until);
   uint64_t BytesOf(const cluster::KeyRef& ref);
-  bool HasSiblings(const cluster::KeyRef& ref, int64_t now_ms);
 
   const Config& config_;
   Member& member_;

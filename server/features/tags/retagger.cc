@@ -50,7 +50,7 @@ void Retagger::Work(cluster::Time now) {
 }
 
 void Retagger::On(cluster::NodeId from, const cluster::TellBatch& answer) {
-  if (answer.id == survey_id_) survey_.answers[from] = answer;
+  if (answer.id == survey_id_) survey_.Take(from, answer);
 }
 
 // ---- the steps
@@ -125,7 +125,7 @@ std::optional<Tagging> Retagger::Pinned(const BatchSurvey& survey) {
   next.change->step = Retagging::Step::kMoves;
   for (const auto& [key, may_move] : survey.Keys()) {
     if (may_move || next.change->next.Pin(RefOf(key))) continue;
-    trouble_ = "too many keys have siblings or are too large, such as " +
+    trouble_ = "too many keys are too large, such as " +
                QuoteWord(cluster::ClientNameOf(key.second).substr(0, kShownBytes));
     return std::nullopt;
   }
@@ -176,19 +176,18 @@ Task<std::optional<Tagging>> Retagger::MoveBatch() {
 Task<BatchSurvey> Retagger::Survey(cluster::Term least_term) {
   const cluster::AskBatch ask{survey_id_ = cluster::NextRandom(random_state_), step_.epoch,
                               least_term};
-  const std::vector<cluster::NodeId> asked = calls_.routing().Healthy();
-  survey_ = {};
-  for (const cluster::NodeId node : asked) {
+  survey_ =
+      Question<cluster::TellBatch>(now_us() + member_.node_driver().LongestRetaggingStep() * 2 / 5);
+  for (const cluster::NodeId node : calls_.routing().Healthy()) {
+    survey_.Await(node);
     node == member_.self() ? own_answers_.On(node, ask)
                            : void(member_.node().peers().SendAnyway(node, ask));
   }
-  const auto is_awaited = [this](cluster::NodeId node) {
-    return !survey_.answers.contains(node) && calls_.routing().IsHealthy(node);
-  };
-  const int64_t until_us = now_us() + member_.node_driver().LongestRetaggingStep() * 2 / 5;
-  while (is_current() && now_us() < until_us && std::ranges::any_of(asked, is_awaited))
+  while (is_current() && !survey_.IsOver(now_us())) {
     co_await calls_.Sleep(kPollUs);
-  co_return std::exchange(survey_, {});
+    survey_.GiveUp([this](cluster::NodeId node) { return !calls_.routing().IsHealthy(node); });
+  }
+  co_return BatchSurvey{survey_.TakeAnswers()};
 }
 
 // Gives the keys their new names in one block. A key that is gone stays gone.
@@ -201,8 +200,12 @@ Task<bool> Retagger::MoveKeys(std::span<const StoredKey> keys, uint8_t regions) 
   head.age = {calls_.now().unix_ms * 1000, head.branch.block};
   BlockAttempt attempt(calls_, head, options);
   std::vector<Action> actions;
-  for (const StoredKey& key : keys)
-    actions.push_back(Action::On(RefOf(key), Action::Kind::kExport));
+  // A batch that a member of release 0.4 has begun has no key with siblings.
+  const Action::Kind kind = member_.node().peers().version().AllSpeak(cluster::kExactProtocol)
+                                ? Action::Kind::kExportSiblings
+                                : Action::Kind::kExport;
+  actions.reserve(keys.size());
+  for (const StoredKey& key : keys) actions.push_back(Action::On(RefOf(key), kind));
   const std::vector<Reply> values = co_await attempt.RunOnAnyKeys(actions);
   if (!HaveAllSucceeded(values) || !is_current()) attempt.Fail(ErrorReply(kKeysPaused));
 

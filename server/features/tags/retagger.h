@@ -13,6 +13,7 @@
 #include "server/features/tags/batch_answers.h"
 #include "server/features/tags/batch_survey.h"
 #include "server/peers/member.h"
+#include "server/peers/question.h"
 
 namespace cartwheel::server {
 
@@ -53,7 +54,7 @@ class Retagger {
   std::string trouble_;
   cluster::Tagging step_;  // that the task works on
   uint64_t survey_id_ = 0;
-  BatchSurvey survey_;
+  Question<cluster::TellBatch> survey_;
   std::optional<Task<bool>> task_;
 };
 

@@ -164,11 +164,38 @@ TEST(KeyspaceInCluster, WithoutAQuorumItIsAnErrorAndNotAPartOfTheKeys) {
   ClusterTester cluster(3);
   Fill(cluster, 3, KeysOf(5));
   cluster.CutOff(0);
-  for (const std::string command : {"KEYS *", "SCAN 0", "DBSIZE", "RANDOMKEY", "FLUSHALL"}) {
+  for (const std::string command : {"KEYS *", "SCAN 0", "DBSIZE", "RANDOMKEY"}) {
     EXPECT_THAT(cluster.Run(0, command), StartsWith("(error) CLUSTERDOWN")) << command;
   }
+  EXPECT_THAT(cluster.Run(0, "FLUSHALL"), StartsWith("(error) NOREPLICAS"));
   EXPECT_EQ(Keys(cluster, 1).size(), 5U);
   EXPECT_EQ(Keys(cluster, 0, "DYN.QUORUM R 1 KEYS *").size(), 5U);
+}
+
+TEST(KeyspaceInCluster, DbSizeIsExactWhileANodeIsAwayOrBehind) {
+  ClusterTester cluster(5);
+  for (size_t away = 1; away < 5; ++away) {
+    cluster.CutOff(away);
+    cluster.Advance(1'000'000);
+    for (int i = 0; i < 7; ++i) cluster.Run(0, "SET " + std::to_string(away * 10 + i) + " v");
+    const std::string size = "(integer) " + std::to_string(7 * away);
+    EXPECT_EQ(cluster.Run(0, "DBSIZE"), size);
+    cluster.HealAll();
+    EXPECT_EQ(cluster.Run(0, "DBSIZE"), size);
+    cluster.Advance(5'000'000);
+  }
+}
+
+TEST(KeyspaceInCluster, WithDynUndecidedAFlushGoesOnWithoutAMajority) {
+  ClusterTester cluster(3);
+  Fill(cluster, 3, KeysOf(5));
+  cluster.Run(0, "CONFIG SET dyn-undecided yes");
+  cluster.CutOff(0);
+  cluster.Advance(1'000'000);
+  EXPECT_EQ(cluster.Run(0, "DYN.QUORUM R 1 W 1 FLUSHALL"), "OK");
+  cluster.HealAll();
+  cluster.Advance(10'000'000);
+  EXPECT_EQ(cluster.Run(1, "DBSIZE"), "(integer) 0");
 }
 
 TEST(KeyspaceInCluster, ASilentNodeIsWaitedForAndThenPassedOver) {

@@ -579,12 +579,12 @@ TEST_F(NothingWasDone, IsNotSaidOfAnMsetThatMayHaveWrittenAKey) {
   EXPECT_THAT(reply, Not(HasSubstr("nothing")));
 }
 
-TEST_F(NothingWasDone, IsNotSaidOfAFlushThatHasDeletedKeys) {
+TEST_F(NothingWasDone, IsTrueOfAFlushThatOneTeamRefuses) {
   const std::string other = KeyOfOthers("other");
   Run(2, "MSET k 1 " + other + " 1");
   CutOff(0);
-  EXPECT_THAT(Run(2, "DYN.QUORUM PW 3 FLUSHALL"), StartsWith("(error) UNCERTAIN"));
-  EXPECT_EQ(Run(2, "EXISTS " + other), "(integer) 0");
+  EXPECT_THAT(Run(2, "DYN.QUORUM PW 3 FLUSHALL"), StartsWith("(error) NOREPLICAS"));
+  EXPECT_EQ(Run(2, "EXISTS k " + other), "(integer) 2");
 }
 
 // ---- a large collection takes the place of another

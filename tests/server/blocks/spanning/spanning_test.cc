@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -87,6 +88,17 @@ class Spanning : public testing::Test {
     HopUntil([&] { return HoldsAt(coordinator).records() > 0; });
     nodes_.Stall(gateway_);
     nodes_.Settle();
+  }
+  // Sets `count` keys on all teams, and as many in the slot of A.
+  void Fill(int count) {
+    for (const std::string& prefix : {std::string("spread"), '{' + keys_[0] + '}'}) {
+      std::string line = "MSET";
+      for (int i = 0; i < count; ++i) {
+        line += ' ' + prefix + std::to_string(i) + " old";
+        if (i % 1000 != 999 && i + 1 != count) continue;
+        ASSERT_EQ(Run(std::exchange(line, "MSET")), "OK");
+      }
+    }
   }
   void AwaitEnd() {
     const auto count = [this] {
@@ -314,6 +326,74 @@ TEST_F(Spanning, NoCommandOfATransactionOvertakesAFlush) {
   for (const char* const line : {"MULTI", "INCR A", "INCR B", "FLUSHDB", "INCR B", "EXEC"})
     Run(line);
   EXPECT_EQ(Run("MGET A B"), "1) (nil)\n2) \"1\"");
+}
+
+TEST_F(Spanning, ATransactionFlushesAnyNumberOfKeysAndListsOnlyItsOwn) {
+  Fill(10'000);
+  for (const char* const line : {"SET A old", "SET B old", "SELECT 1", "SET C other", "SELECT 0"})
+    Run(line);
+  for (const char* const line : {"MULTI", "SET C 1", "FLUSHDB", "APPEND A new", "DBSIZE", "KEYS *"})
+    Run(line);
+  EXPECT_EQ(Run("EXEC"), "1) OK\n2) OK\n3) (integer) 3\n4) (integer) 1\n5) 1) \"" + keys_[0] + '"');
+  EXPECT_EQ(Run("MGET A B C"), "1) \"new\"\n2) (nil)\n3) (nil)");
+  EXPECT_EQ(Run("DBSIZE"), "(integer) 1");
+  Run("SELECT 1");
+  EXPECT_EQ(Run("GET C"), "\"other\"");
+}
+
+TEST_F(Spanning, NoReadOrListingShowsAPartOfAFlushAndLaterWritesStay) {
+  const std::string last = '{' + keys_[0] + "}4999";
+  std::set<std::string> seen;
+  for (int hops = 0; hops < 40; hops += 3) {
+    Fill(hops < 12 ? 50 : 5000);
+    Run("MSET " + last + " old B old");
+    const std::string all = ':' + Run("DBSIZE").substr(sizeof("(integer)")) + "\r\n";
+    Send(gateway_, "flusher", "FLUSHALL");
+    for (int i = 0; i < hops; ++i) nodes_.Hop();
+    Send(OfA(), "reader", "EXISTS B " + last);
+    Send(OfB(), "counter", "DBSIZE");
+    nodes_.Advance(kSecond / 2);
+    EXPECT_EQ(nodes_.at(gateway_).Take("flusher"), "+OK\r\n");
+    seen.insert(nodes_.at(OfA()).Take("reader"));
+    EXPECT_THAT(nodes_.at(OfB()).Take("counter"), AnyOf(all, ":0\r\n")) << hops;
+    EXPECT_EQ(Run("DBSIZE"), "(integer) 0");
+  }
+  EXPECT_THAT(seen, testing::ElementsAre(":0\r\n", ":2\r\n"));
+
+  Fill(5000);
+  Send(gateway_, "flusher", "FLUSHALL");
+  StallWithRecordAt(OfA());
+  Send(OfA(), "writer", "APPEND " + last + " new");
+  nodes_.Resume(gateway_);
+  nodes_.Advance(kSecond / 2);
+  EXPECT_EQ(nodes_.at(OfA()).Take("writer"), ":3\r\n");
+  EXPECT_EQ(Run("KEYS *"), "1) \"" + last + '"');
+}
+
+TEST_F(Spanning, AFlushLastsWholeOrNotAtAllWhicheverNodeIsLostAtWhicheverMoment) {
+  for (const size_t lost : {gateway_, OfA()}) {
+    std::set<std::string> sizes;
+    for (int hops = 0; hops < 40 && !HasFailure(); hops += 4) {
+      Fill(2500);
+      Send(gateway_, "flusher", "FLUSHDB");
+      for (int i = 0; i < hops; ++i) nodes_.Hop();
+      for (size_t other = 0; other < kNodes; ++other) nodes_.Stall(other);
+      nodes_.CutOff(lost);
+      for (size_t other = 0; other < kNodes; ++other) nodes_.Resume(other);
+      nodes_.Advance(3 * kSecond);
+      nodes_.HealAll();
+      nodes_.Advance(3 * kSecond);
+      AwaitEnd();
+      const std::string reply = nodes_.at(gateway_).Take("flusher");
+      const std::string left = Run(OfB(), R"~(EVAL "return #redis.call('keys', '*')" 0)~");
+      if (reply == "+OK\r\n" || left != "(integer) 5000") {
+        EXPECT_EQ(left, "(integer) 0") << hops;
+        EXPECT_THAT(reply, AnyOf("+OK\r\n", StartsWith("-UNCERTAIN"))) << hops;
+      }
+      sizes.insert(left);
+    }
+    EXPECT_TRUE(sizes.contains("(integer) 0"));
+  }
 }
 
 TEST_F(Spanning, ScriptsWithoutKeysAreOneBlockInATransaction) {

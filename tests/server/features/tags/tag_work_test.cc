@@ -253,17 +253,47 @@ TEST_F(Tags, FencingTokensGoOnGrowing) {
   }
 }
 
-TEST_F(Tags, AKeyWithSiblingsKeepsThemAndItsPlace) {
-  for (const std::string value : {"one", "two"}) Run("DYN.SET q:a " + value);
-  const std::string siblings = Run("DYN.GET q:a");
-  ASSERT_THAT(siblings, HasSubstr("one"));
+TEST_F(Tags, AKeyMovesWithItsSiblings) {
+  const auto without_context = [this](const std::string& line) {
+    const std::string reply = Run(line);
+    return reply.substr(reply.find('\n'));
+  };
+  for (const std::string value : {"one", "two", "three"}) Run("DYN.SET q:a " + value);
+  std::string large = "HSET q:large";
+  for (int i = 0; i < 200; ++i) large += fmt::format(" field{0} {0}", i);
+  Run(large);
+  // Both sides of a cut write the same items.
+  for (size_t node = 0; node < count_; ++node) nodes_.CutOff(node);
+  nodes_.Advance(kSecond);
+  for (size_t node = 0; node < count_; ++node) {
+    for (const char* const line : {"HSET q:h f {}", "HSET q:large f {}", "ZADD q:z {} f"})
+      Run("DYN.QUORUM R 1 W 1 " + fmt::format(fmt::runtime(line), node), node);
+    nodes_.Advance(kTick);
+  }
+  nodes_.Mend();
+  nodes_.Advance(30 * kSecond);
+  const std::vector<std::string> reads = {"DYN.GET q:a", "DYN.GET q:h f", "DYN.GET q:large f",
+                                          "DYN.GET q:z f"};
+  std::vector<std::string> before(reads.size());
+  std::ranges::transform(reads, before.begin(), without_context);
+  EXPECT_THAT(before, testing::Each(HasSubstr("3) ")));
+
   Change("ADD q:* q");
-  EXPECT_EQ(Run("DYN.GET q:a"), siblings);
+  EXPECT_THAT(Run("CLUSTER TAG LIST"), Not(HasSubstr("DB 0")));
+  for (size_t i = 0; i < reads.size(); ++i) EXPECT_EQ(without_context(reads[i]), before[i]);
+  EXPECT_EQ(Run("GET q:a"), "\"three\"");
+  EXPECT_EQ(Run("HLEN q:large"), "(integer) 201");
+  EXPECT_EQ(Run("ZRANGE q:z 0 -1 WITHSCORES"), "1) \"f\"\n2) \"4\"");
+}
+
+TEST_F(Tags, AVeryLargeKeyKeepsItsPlaceUntilTheNextChange) {
+  Run(R"~(EVAL "redis.call('append', KEYS[1], string.rep('x', 9 * 2^20))" 1 q:a)~");
+  Change("ADD q:* q");
   EXPECT_THAT(Run("CLUSTER TAG LIST"), HasSubstr("q:a DB 0"));
-  Run("SET q:a three");
+  Run("SET q:a small");
   Change("ADD q:* q");
   EXPECT_THAT(Run("CLUSTER TAG LIST"), Not(HasSubstr("q:a")));
-  EXPECT_EQ(Run("GET q:a"), "\"three\"");
+  EXPECT_EQ(Run("GET q:a"), "\"small\"");
 }
 
 TEST_F(Tags, APauseEndsWithoutAMemberThatIsLostInIt) {
