@@ -109,11 +109,29 @@ NodeId Routing::TowardsHolderOf(const KeyRef& ref, const Levels& levels) const {
 NodeId Routing::ReaderOf(const KeyRef& ref) const {
   const NodeId nearest = NearestOwnerOf(ref);
   if (nearest == self_ || !peers_.version().AllSpeak(kExactProtocol)) return nearest;
-  const Partition partition = PartitionOfKey(ref.key);
-  const bool may_serve = parts_.ways.To(partition, /*now_us=*/0) == Way() &&
-                         parts_.ways.IsDirectAt(nearest, partition) &&
-                         !peers_.health().IsDoubted(nearest);
-  return may_serve ? nearest : TowardsHolderOf(ref);
+  return MayServeExactRead(nearest, PartitionOfKey(ref.key)) ? nearest : TowardsHolderOf(ref);
+}
+
+bool Routing::MayServeExactRead(NodeId owner, Partition partition) const {
+  return parts_.ways.To(partition, /*now_us=*/0) == Way() &&
+         parts_.ways.IsDirectAt(owner, partition) && !peers_.health().IsDoubted(owner);
+}
+
+NodeId Routing::ReaderOfAll(std::span<const Partition> partitions) const {
+  if (partitions.empty()) return kNoNode;
+  const auto owners = ring_.OwnersOf(partitions[0]);
+  TeamId in_order(owners.begin(), owners.end());
+  SortForReads(in_order);
+  for (const NodeId node : in_order) {
+    const auto owns = [&](Partition partition) { return ring_.Owns(node, partition); };
+    const auto may_serve = [&](Partition partition) {
+      return parts_.copies.IsComplete(node, partition) && MayServeExactRead(node, partition);
+    };
+    if (node != self_ && std::ranges::all_of(partitions, owns) && Serves(node) && !IsFull(node) &&
+        std::ranges::all_of(partitions, may_serve))
+      return node;
+  }
+  return kNoNode;
 }
 
 NodeId Routing::CoordinatorOf(const KeyRef& ref, Partition partition) const {

@@ -56,6 +56,8 @@ class Routing {
   NodeId TowardsHolderOf(const KeyRef& ref, const Levels& levels) const;
   // Returns NearestOwnerOf if that node may serve an exact read, and otherwise TowardsHolderOf.
   NodeId ReaderOf(const KeyRef& ref) const;
+  // Returns one peer that may serve an exact read of all these partitions, or kNoNode.
+  NodeId ReaderOfAll(std::span<const Partition> partitions) const;
   // Whether this node is the one node of the cluster that acts on an event which happens at every
   // owner of the key, such as its expiry. So the event is announced only once. While the home
   // cannot be reached, each other region has such a node too.
@@ -88,6 +90,7 @@ class Routing {
 
  private:
   NodeId CoordinatorOf(const KeyRef& ref, Partition partition) const;
+  bool MayServeExactRead(NodeId owner, Partition partition) const;
   void SortForReads(TeamId& owners) const;
   bool TakesCommands(NodeId node) const {
     return IsHealthy(node) && peers_.status().PhaseOf(node) != PeerPhase::kStops;

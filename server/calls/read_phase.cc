@@ -97,15 +97,17 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
   // The second round of a validated read counts keys, and shows its client nothing.
   const bool only_confirms = options.wants_version && command.gather == Gather::kSum;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
-    if (!only_confirms)
-      NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
+    if (!only_confirms) NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
     return parts_.freshness.NoteLocalRead(ref, record, options, now, shown);
   };
   resp::ReplyWriter reply(result.reply.bytes, options.protocol);
   const auto summary = RunOnReplica(local_request_, learn, now, reply);
   if (!summary) return false;
   result.reply.summary = *summary;
-  if (options.wants_version) result.reply.summary.version = VersionOf(keys, store_);
+  if (options.wants_version) {
+    result.reply.summary.version = VersionOf(keys, store_);
+    result.reply.summary.is_snapshot = shown.empty();
+  }
   result.reply.uncommitted = executor_.uncommitted() || node_.has_staged();
   parts_.counts.lone_reads += keys.size();
   return true;
@@ -186,8 +188,10 @@ std::optional<CallStage> ReadPhase::ReadCallLocally(CoordinatedCall& call, clust
     return std::nullopt;
   }
   call.result.reply.summary = *summary;
-  if (call.options.wants_version && call.options.is_exact)
+  if (call.options.wants_version && call.options.is_exact) {
     call.result.reply.summary.version = VersionOf(call.request.keys, store_);
+    call.result.reply.summary.is_snapshot = call.reads.shown.empty();
+  }
   return call.Finish(executor_.uncommitted() || node_.has_staged());
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/container/flat_map.hpp>
+#include <boost/container/small_vector.hpp>
 #include <span>
 #include <utility>
 
@@ -43,7 +44,10 @@ void ValidatedReads::Begin(uint64_t decision, Args args, cluster::Time now) {
 void ValidatedReads::Split(Read& read, const Command& command, Args args,
                            const CallOptions& options) {
   storage::Check(command.HasFlag(kReadOnly), "only reads are validated");
+  const cluster::NodeId peer = read.is_batch ? cluster::kNoNode : OnePeerFor(command, args);
   const auto place_of = [&](std::string_view key) {
+    if (peer != cluster::kNoNode && !node_.ring().Owns(node_.self(), cluster::PartitionOfKey(key)))
+      return PartPlace{peer};
     return PartPlace{
         router_.CoordinatorOf(command, Ordering::kNone, {options.database, key}, options.levels)};
   };
@@ -60,13 +64,37 @@ void ValidatedReads::Split(Read& read, const Command& command, Args args,
   for (CommandPart& part : split.parts) read.parts.push_back({&command, std::move(part)});
 }
 
+// Returns a peer that can read all keys which this node does not own, or kNoNode.
+cluster::NodeId ValidatedReads::OnePeerFor(const Command& command, Args args) {
+  KeyIndexesOf(command, args, key_indexes_);
+  boost::container::small_vector<cluster::Partition, 16> of_others;
+  for (const size_t index : key_indexes_) {
+    const cluster::Partition partition = cluster::PartitionOfKey(args[index]);
+    if (!node_.ring().Owns(node_.self(), partition)) of_others.push_back(partition);
+  }
+  return node_.routing().ReaderOfAll({of_others.data(), of_others.size()});
+}
+
+// Returns the part that needs no confirmation: the only one at a peer, if it is a snapshot. This
+// node has read its own keys before that moment, and confirms them after it.
+std::optional<size_t> ValidatedReads::PartOfTheMoment(const Read& read) const {
+  if (read.is_batch || read.awaits_own_part) return std::nullopt;
+  std::optional<size_t> at_peer;
+  for (size_t i = 0; i < read.parts.size(); ++i) {
+    if (!read.replies[i].summary.is_snapshot) return std::nullopt;
+    if (read.parts[i].words.place.node == node_.self()) continue;
+    if (std::exchange(at_peer, i)) return std::nullopt;
+  }
+  return at_peer;
+}
+
 // The parts of a batch at one node are a line, so that their replies have a line's credit.
 void ValidatedReads::ReadParts(uint64_t id, Read& read, const CallOptions& of_client,
                                cluster::Time now) {
   storage::Check(read.missing == 0 && !read.parts.empty(), "a read has one round at a time");
   ++read.attempts;
   read.replies.assign(read.parts.size(), {});
-  read.is_confirming = read.has_failed = false;
+  read.is_confirming = read.has_failed = read.awaits_own_part = false;
   read.versions = 0;
   CallOptions options = of_client;
   options.wants_version = !options.levels.reads_any_owner();
@@ -83,6 +111,7 @@ void ValidatedReads::ReadParts(uint64_t id, Read& read, const CallOptions& of_cl
     const auto run =
         router_.BeginAt(node, ForValidation{id, i}, *command, ArgsOf(words), options, now);
     options.place = {};
+    read.awaits_own_part |= node == node_.self() && !run;
     bytes_here += run ? run->reply_bytes : 0;
     read.has_failed = read.is_batch && bytes_here >= kLineCreditBytes;
   }
@@ -94,9 +123,10 @@ void ValidatedReads::Confirm(uint64_t id, Read& read, CallOptions options, clust
                  "all parts are read before any is confirmed");
   read.is_confirming = true;
   boost::container::flat_map<cluster::NodeId, std::vector<std::string_view>> asked;
+  const std::optional<size_t> of_the_moment = PartOfTheMoment(read);
   for (size_t i = 0; i < read.parts.size() && !IsPlanted(Mutation::kSkipsValidation); ++i) {
     const uint64_t version = read.replies[i].summary.version;
-    if (version == 0) continue;
+    if (version == 0 || i == of_the_moment) continue;
     read.versions += version;
     const auto& [command, words] = read.parts[i];
     std::vector<std::string_view>& args = asked[words.place.node];

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -49,14 +50,17 @@ class ValidatedReads {
     int attempts = 0;
     std::vector<Whole> wholes;
     std::vector<Part> parts;
-    std::vector<Reply> replies;  // of the parts
-    size_t missing = 0;          // replies of the present round
+    std::vector<Reply> replies;    // of the parts
+    size_t missing = 0;            // replies of the present round
+    bool awaits_own_part = false;  // this node's part had not run when the others were sent
     bool is_confirming = false;
     bool has_failed = false;
     uint64_t versions = 0;  // the sum of the first round, less that of the second
   };
 
   void Split(Read& read, const Command& command, Args args, const CallOptions& options);
+  cluster::NodeId OnePeerFor(const Command& command, Args args);
+  std::optional<size_t> PartOfTheMoment(const Read& read) const;
   void ReadParts(uint64_t id, Read& read, const CallOptions& options, cluster::Time now);
   void Confirm(uint64_t id, Read& read, CallOptions options, cluster::Time now);
   static Reply Combine(Read& read, resp::Protocol protocol);
