@@ -52,7 +52,7 @@ class Change {
     kExpire,    // the value stays, its expiry becomes `expire_at`
     kAdd,       // the integer that it is, or 0, becomes larger by `delta`; its expiry stays
     kElements,  // elements come and go in the collection that it is, or becomes
-    kSibling,   // it gets a version of `type`, `bytes` and `expire_at` that was written at `time`
+    kSibling,   // it gets a version of `type`, `bytes` and `expire_at` with the time `written_at`
   };
 
   Change() = default;
@@ -85,7 +85,7 @@ class Change {
            (kind_ == Kind::kElements && elements_->replaces);
   }
   int64_t delta() const { return delta_; }
-  Hlc time() const { return {static_cast<uint64_t>(delta_)}; }
+  Hlc written_at() const { return {static_cast<uint64_t>(delta_)}; }
   const ElementsChange& elements() const { return *elements_; }
   ElementsChange& elements() { return *elements_; }
   ElementsChange TakeElements() { return std::move(*elements_); }

@@ -150,7 +150,7 @@ void KeyWriter::WriteRecord(const Change& change, std::optional<Type> shown) {
       const Dot dot = Mint();
       Put(record_.container, {.dot = dot,
                               .value_dot = dot,
-                              .hlc = change.time(),
+                              .hlc = change.written_at(),
                               .type = change.type(),
                               .is_sparse = change.is_sparse(),
                               .expire_at = change.expire_at(),

@@ -348,7 +348,7 @@ void RecordStore::Put(const StoredRecord& record, bool is_live) {
   const bool is_hyperloglog = has_string && record.bytes >= kEditedHyperLogLog &&
                               std::string_view(bytes_).substr(0, kBeforeValue).contains("HYLL");
   const bool is_clearing = record.container.paging && !has_string;
-  const bool is_bookkeeping = IsBlockRecord(record.key()) && IsBookkeeping(record.key());
+  const bool is_bookkeeping = record.is_block_record() && IsBookkeeping(record.key());
   if (!is_live || is_clearing || is_restoring_ ||
       is_bookkeeping) {  // stored even if the disk is full
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);

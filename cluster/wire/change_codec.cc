@@ -50,7 +50,7 @@ void PutChange(const Change& change, MessageWriter& out) {
   switch (change.kind()) {
     using enum Change::Kind;
     case kPut: return void(out.Bytes(change.bytes()));
-    case kSibling: return void(out.Bytes(change.bytes()).Varint(change.time().bits));
+    case kSibling: return void(out.Bytes(change.bytes()).Varint(change.written_at().bits));
     case kAdd: return void(out.Varint(change.delta()));
     case kElements: return ElementsFields(out, change.elements());
     case kSplice: {

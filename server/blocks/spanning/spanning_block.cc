@@ -31,6 +31,10 @@ constexpr std::string_view kCannotPause =
     "ERR a script on keys of several nodes cannot call commands from a callback of C code, such "
     "as the reader of load; nothing was done";
 
+bool IsFlushByItself(const Command& command) {
+  return command.HasTrait(kCarriesFlush) && !command.HasTrait(kCarriesTransaction);
+}
+
 }  // namespace
 
 SpanningBlock::SpanningBlock(const Parts& parts, const DecisionAttempts::Decision& request,
@@ -51,7 +55,7 @@ SpanningBlock::SpanningBlock(const Parts& parts, const DecisionAttempts::Decisio
   if (is_plain) ordering_ = OrderingOf(command, args_);
   if (options_.levels.writes_in_home || parts.member.node().ring().is_home()) return;
   // Reads and writes that merge stay in their client's region, and so does a flush by itself.
-  options_.levels.decides_locally |= &command == &kFlushBlock || (ordering_ < Ordering::kInHome &&
+  options_.levels.decides_locally |= IsFlushByItself(command) || (ordering_ < Ordering::kInHome &&
                                                                   !command.HasTrait(kShowsEntries));
 }
 
@@ -207,7 +211,7 @@ Task<Reply> SpanningBlock::RunCommand(const Command& command, Args args, resp::P
     if (!pair) co_return ErrorReply(pair.error());
     co_return co_await SwapOverTeams(*pair, parts_.member.tagging(), *attempt_);
   }
-  if (&command == &kFlushBlock) {
+  if (IsFlushByItself(command)) {
     co_await Flush(FindCommand(args[1])->walk);
     co_return OkReply();
   }

@@ -86,7 +86,7 @@ std::vector<BlockStep> StepCalls::ForIntents(const StepHead& head,
     const StepKind kind = sweeps ? StepKind::kSweep : head.kind;
     size_t i = 0;
     while (i < steps.size() &&
-           !(steps[i].head.kind == kind && routing().HaveOneTeam(partitions[i], partition)))
+           (steps[i].head.kind != kind || !routing().HaveOneTeam(partitions[i], partition)))
       ++i;
     if (i == steps.size()) {
       steps.push_back({head});
