@@ -1,6 +1,7 @@
 #include "server/features/tags/batch_survey.h"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 
 namespace cartwheel::server {
@@ -28,6 +29,15 @@ bool BatchSurvey::HasMajorities(const cluster::Ring& ring) const {
     }
     return heard >= std::min(cluster::MajorityOf(team.owners.size()), alive);
   });
+}
+
+uint8_t BatchSurvey::RegionsHeard(const cluster::Topology& topology) const {
+  std::set<std::string_view> regions;
+  for (const cluster::TopologyMember& member : topology.members) {
+    if (member.weight > 0 && !member.gone && answers.contains(member.node))
+      regions.insert(member.region);
+  }
+  return static_cast<uint8_t>(regions.size());
 }
 
 bool BatchSurvey::AreOwnersEqual(const cluster::Topology& topology) const {

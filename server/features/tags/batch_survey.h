@@ -18,6 +18,8 @@ struct BatchSurvey {
   std::string WhyNotAll(const cluster::Topology& topology) const;
   // Whether a majority of each team of the home has answered without an obstacle.
   bool HasMajorities(const cluster::Ring& ring) const;
+  // Returns the number of regions in which a member with keys has answered.
+  uint8_t RegionsHeard(const cluster::Topology& topology) const;
   // Whether each key that may move is the same at all its owners, and no other node has it.
   bool AreOwnersEqual(const cluster::Topology& topology) const;
   bool HasSameKeys(const BatchSurvey& other) const;

@@ -147,12 +147,9 @@ Task<std::optional<Tagging>> Retagger::MoveBatch() {
   const BatchSurvey survey = co_await Survey(cluster::kNoTerm);
   if (!is_current() || !survey.HasMajorities(member_.node().ring())) co_return std::nullopt;
   // All regions should have the new names before their clients look there. A cut must not keep the
-  // keys paused, though.
-  const bool is_all_well = survey.answers.size() == topology().members.size() &&
-                           now_us() < since_us_ + member_.node_driver().LongestRetaggingStep();
-  uint8_t regions = 0;
-  for (const cluster::Ring::Region& region : member_.node().ring().regions())
-    regions += is_all_well && HasOwnerIn(topology(), region.name) ? 1 : 0;
+  // keys paused, though, and a link that is too slow for the step counts as one.
+  const bool is_in_time = now_us() < since_us_ + member_.node_driver().LongestRetaggingStep();
+  const uint8_t regions = is_in_time ? survey.RegionsHeard(topology()) : 1;
   std::vector<StoredKey> keys;
   for (const auto& [key, may_move] : survey.Keys()) keys.push_back(key);
   std::ranges::sort(keys, {}, [](const StoredKey& key) { return cluster::SlotOf(key.second); });
