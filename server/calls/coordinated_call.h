@@ -192,6 +192,8 @@ struct CallCounts {
   uint64_t sloppy_without_majority = 0;
   uint64_t sloppy_by_wish = 0;  // DYN.SET, R 1, and W 1 or `dyn-undecided` before a cut is certain
   uint64_t sloppy_in_upgrade = 0;
+  // The commands that have run here without a write that their client has seen in another region.
+  uint64_t sloppy_behind_region = 0;
   uint64_t undecided_writes = 0;  // the decisions that have run here without a majority
   uint64_t relayed = 0;           // the calls that this node has passed on for another gateway
   uint64_t late_commands = 0;     // commands refused because CallOptions::until_us had passed

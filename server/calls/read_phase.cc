@@ -403,7 +403,10 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
     return call.Fail(kNoOwner);
   if (const auto next = parts_.holds.CheckAfterRead(call, now)) return next;
   if (AwaitsCopy(call, now)) return CallStage::kAwaitsCopy;
-  return CheckSession(call);
+  if (const auto next = CheckSession(call)) return next;
+  const bool is_behind = reads.missed != CallReads::Missed::kNothing && node_.ring().has_regions();
+  parts_.counts.sloppy_behind_region += is_behind ? 1 : 0;
+  return std::nullopt;
 }
 
 // Whether the call has to wait for a copy from another region, because the answers lack a write
@@ -445,8 +448,8 @@ int64_t ReadPhase::NextDeadline() const {
 
 // Handles answers that lack a write that the client has seen. If some nodes have not answered, the
 // call fails. If all nodes lack the write, the call reads again: a stand-in may have handed the
-// write to an owner between their two answers. A write that all nodes lack twice is lost, and the
-// call goes on without it.
+// write to an owner between their two answers. A write that all nodes lack twice is lost or in
+// another region, and the call goes on without it.
 std::optional<CallStage> ReadPhase::CheckSession(CoordinatedCall& call) {
   CallReads& reads = call.reads;
   const bool rests_on_read = call.access == Access::kRead || reads.needs_knowledge;

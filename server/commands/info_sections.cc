@@ -395,6 +395,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("sloppy_without_majority", counts.sloppy_without_majority);
   text.Add("sloppy_by_wish", counts.sloppy_by_wish);
   text.Add("sloppy_in_upgrade", counts.sloppy_in_upgrade);
+  text.Add("sloppy_behind_region", counts.sloppy_behind_region);
   text.Add("undecided_writes", counts.undecided_writes);
   text.Add("dropped_doubts", node.statistics().writes_taken_back);
   text.Add("take_overs", node.statistics().take_overs);

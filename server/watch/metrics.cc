@@ -75,6 +75,8 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"sloppy_by_wish_total", "sloppy_by_wish", "Commands whose clients asked for no majority."},
     {"sloppy_in_upgrade_total", "sloppy_in_upgrade",
      "Commands that were not exact, as a member runs release 0.4."},
+    {"sloppy_behind_region_total", "sloppy_behind_region",
+     "Commands that went on without their connection's write from another region."},
     {"sloppy_writes_total", "sloppy_writes", "Writes that needed a node that stands in."},
     {"refused_writes_total", "refused_writes", "Writes that got NOREPLICAS."},
     {"uncertain_writes_total", "uncertain_writes", "Writes that got UNCERTAIN."},

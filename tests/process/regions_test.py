@@ -117,6 +117,19 @@ class Clients(WithRegions):
         until(follow)
         self.assertEqual(got[1:], added[:len(got) - 1])
 
+    def test_a_read_without_the_own_write_in_the_home_is_counted(self):
+        regions = ["east", "west", "west"]
+        home, gateway, owner = self.lab.cluster(3, *PATIENT[:4], "--dyn-n", 1, copies=1, linked=b" connected",
+                                                each=lambda i: ("--cluster-region", regions[i]))
+        key = next(key for key in map(str, range(100)) if "this node" in str(owner("DYN.KEYINFO", key)))
+        owner.kill()
+        self.assertEqual(gateway("SET", key, "mine", "NX"), b"OK")
+        home.kill()
+        owner.start()
+        until(lambda: gateway("CLUSTER NODES").count(b" connected") == 2 and gateway.info("region0")["up"] == 0)
+        self.assertIsNone(gateway("GET", key))
+        self.assertEqual(gateway.info("sloppy_behind_region") + owner.info("sloppy_behind_region"), 1)
+
     def test_writes_of_another_region_do_not_starve_a_transaction(self):
         east, west = self.two_regions()
         done = threading.Event()
