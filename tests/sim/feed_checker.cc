@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "cluster/record/block_record.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
 #include "cluster/record/store_key.h"
@@ -22,7 +23,8 @@ std::map<std::string, uint64_t> FeedChecker::HashRecords() {
   const auto cursor = replica_.engine().NewCursor(storage::Keyspace::kData);
   for (cursor->Seek({}); cursor->Valid(); cursor->Next()) {
     const auto parts = cluster::DecodeStoreKey(cursor->key());
-    if (!parts) continue;
+    // No client sees a block record.
+    if (!parts || cluster::IsBlockRecord(parts->key)) continue;
     uint64_t& hash = hashes[std::string(parts->key)];
     hash = storage::ChecksumOf(cursor->value(), hash);
   }
