@@ -162,6 +162,10 @@ KeyspaceWalk::Step KeyspaceWalk::TakeRandomKey() {
 }
 
 KeyspaceWalk::Step KeyspaceWalk::End() {
+  if (request_.kind == WalkKind::kDbSize) {
+    const uint64_t told = request_.share ? request_.share->Of(counted_) : counted_;
+    return Done{IntegerReply(static_cast<int64_t>(told))};
+  }
   return Answer([this](resp::ReplyWriter& reply) {
     switch (request_.kind) {
       case WalkKind::kScan:
@@ -171,9 +175,7 @@ KeyspaceWalk::Step KeyspaceWalk::End() {
       case WalkKind::kKeys: return ReplyKeys(found_, reply);
       case WalkKind::kRandomKey:
         return found_.empty() ? reply.Null() : reply.Bulk(cluster::ClientNameOf(found_.back()));
-      case WalkKind::kDbSize:
-        return reply.Integer(
-            static_cast<int64_t>(request_.share ? request_.share->Of(counted_) : counted_));
+      case WalkKind::kDbSize: std::unreachable();
       case WalkKind::kNone:
       case WalkKind::kFlushDb:
       case WalkKind::kFlushAll: return reply.Ok();
