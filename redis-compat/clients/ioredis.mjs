@@ -1,8 +1,8 @@
-// ioredis 5, which speaks RESP2.
+// ioredis, which speaks RESP3 by default.
 
 import { Redis, ReplyError } from 'ioredis';
 import {
-  allBytes, authPort, done, equal, eventually, host, password, port, rejects, skip, step,
+  allBytes, authPort, done, equal, eventually, host, password, port, rejects, step,
 } from '../lib/steps.mjs';
 
 function connect(options = {}) {
@@ -14,9 +14,14 @@ function connect(options = {}) {
 const r = connect();
 
 await step('connect/resp2', async () => {
-  equal(await r.ping(), 'PONG');
+  const client = connect({ protocol: 2 });
+  equal([await client.ping(), / resp=2\b/.test(await client.client('INFO'))], ['PONG', true]);
+  client.disconnect();
 });
-skip('connect/resp3', 'ioredis 5 speaks RESP2 only');
+
+await step('connect/resp3', async () => {
+  equal([await r.ping(), / resp=3\b/.test(await r.client('INFO'))], ['PONG', true]);
+});
 
 await step('values/set-get', async () => {
   equal(await r.set('greeting', 'hello'), 'OK');
@@ -184,10 +189,10 @@ await step('error/not-integer', async () => {
   await rejects(r.incr('greeting'), ReplyError, 'ERR value is not an integer or out of range');
 });
 
-// The ready check sends INFO, which a server with a password refuses; without it the command
-// itself is refused.
+// RESP3 sends HELLO and the ready check INFO, which a server with a password refuses; without them
+// the command itself is refused.
 await step('auth/required', async () => {
-  const client = connect({ port: authPort, enableReadyCheck: false });
+  const client = connect({ port: authPort, protocol: 2, enableReadyCheck: false });
   await rejects(client.get('k'), ReplyError, 'NOAUTH Authentication required.');
   client.disconnect();
 });

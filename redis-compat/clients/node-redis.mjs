@@ -1,4 +1,4 @@
-// node-redis 5 in RESP2 or RESP3 (the argument says which).
+// node-redis in RESP2 or RESP3 (the argument says which).
 
 import { createClient, ErrorReply, RESP_TYPES, WatchError } from 'redis';
 import {

@@ -1,4 +1,4 @@
-// ioredis 5's Cluster.
+// ioredis's Cluster.
 
 import { Cluster } from 'ioredis';
 import { death, mode, nodes } from '../lib/cluster_steps.mjs';

@@ -1,4 +1,4 @@
-// node-redis 5's createCluster.
+// node-redis's createCluster.
 
 import { createCluster } from 'redis';
 import { death, mode, nodes } from '../lib/cluster_steps.mjs';

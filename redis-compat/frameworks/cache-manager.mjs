@@ -1,4 +1,5 @@
-// cache-manager with Redis behind Keyv, as NestJS and others configure it.
+// cache-manager with Redis behind Keyv, as NestJS and others configure it. It needs Keyv 5, so package.json
+// stays with that one.
 
 import { createKeyv } from '@keyv/redis';
 import { createCache } from 'cache-manager';
