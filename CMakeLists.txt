@@ -2,12 +2,17 @@
 #
 # Folder = namespace = target; the link lines below are the architecture diagram:
 #   resp <- server,  storage <- cluster <- server,  and nothing else.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(cartwheel VERSION 0.5.0 LANGUAGES C CXX)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Cartwheel needs GCC 16, and ${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}. "
+    "Name another with CXX, after `make clean`.")
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan preprocesses each unit again
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo)
@@ -39,12 +44,9 @@ include(.ci/units.cmake)
 add_compile_options(-Wall -Wextra -Wpedantic $<$<BOOL:${CARTWHEEL_WERROR}>:-Werror> -fno-omit-frame-pointer)
 # Nodes on Arm must compute what nodes on x86-64 do. There a char has no sign, and a * b + c is rounded only once.
 add_compile_options(-fsigned-char -ffp-contract=off)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  add_compile_options(-Wno-restrict)  # GCC bug 105651: std::string's own insert
-  if(CARTWHEEL_UNITY)
-    # It takes what is included for a header, and misjudges boost's small vectors.
-    add_compile_options(-Wno-subobject-linkage -Wno-stringop-overread)
-  endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CARTWHEEL_UNITY)
+  # It takes what is included for a header, and misjudges boost's small vectors.
+  add_compile_options(-Wno-subobject-linkage -Wno-stringop-overread)
 endif()
 include_directories(${PROJECT_SOURCE_DIR})
 # The libraries are never installed, so an archive only names its objects. That saves seconds of each small change.
@@ -135,6 +137,8 @@ target_link_libraries(cartwheel-server PRIVATE server)
 find_package(mimalloc REQUIRED)
 if(NOT CARTWHEEL_SANITIZE)
   target_link_libraries(cartwheel-server PRIVATE mimalloc)
+  # Debian's own C++ library is older than the compiler's, and the server must run where only that one is.
+  target_link_options(cartwheel-server PRIVATE -static-libstdc++)
 endif()
 
 add_subdirectory(server/install)

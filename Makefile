@@ -1,4 +1,4 @@
-# The front door. On a fresh Debian 12 or 13 `make run` and `make test` are all the set-up there is.
+# The front door. On Debian 12 or 13 with GCC 16 and CMake 4.4, `make run` and `make test` are all the set-up there is.
 .DEFAULT_GOAL := help
 SHELL := /bin/bash
 JOBS ?= $(shell nproc)
@@ -9,12 +9,12 @@ ARGS ?=
 DOCKER_BUILD_ARGS ?=
 DOCKER_IMAGE ?= cartwheel
 
-BUILD_PACKAGES := g++ cmake ninja-build pkg-config ccache libuv1-dev liblmdb-dev libxxhash-dev \
+BUILD_PACKAGES := libc6-dev binutils ninja-build pkg-config ccache libuv1-dev liblmdb-dev libxxhash-dev \
   libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev@1.81 libroaring-dev libssl-dev \
   libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev libre2-dev
 RUN_PACKAGES := redis-tools
 TEST_PACKAGES := openssl iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools python3-redis libfaketime
-CLANG_PACKAGES := clang-19 clang-tidy-19 clang-format-19 libclang-rt-19-dev llvm-19
+CLANG_PACKAGES := clang-22 clang-tidy-22 clang-format-22 libclang-rt-22-dev llvm-22
 BENCH_PACKAGES := openssl redis-server redis-tools python3
 LOSS_PACKAGES := iproute2 $(BENCH_PACKAGES)
 
@@ -29,7 +29,7 @@ drop_warned = touch build/warned && xargs -rd '\n' rm -f < build/warned && rm -f
 # One apt at a time; the builds themselves are parallel.
 .NOTPARALLEL:
 .PHONY: help packages run-packages test-packages clang-packages run cluster cluster-stop server optimized install \
-  uninstall package docker docker-up docker-down clean test build format format-check lint tidy headers docs \
+  uninstall package docker-engine docker docker-up docker-down clean test build format format-check lint tidy headers docs \
   docs-check nightly asan asan-build asan-unit tsan tsan-build fuzz fuzz-seeds sim sim-worlds sim-mutations \
   mutations-build compat compat-quick crash locks moves soak soak-outage loss previous-server upgrade-test backup-test \
   watch-test package-test docker-test docker-upgrade-test kubernetes-test debian-13-test arm64-test bench
@@ -93,14 +93,16 @@ package: optimized ## build/cartwheel_*.deb for `apt install`
 	$(call compile,optimized,installable,-DCMAKE_INSTALL_PREFIX=/usr)
 	@server/install/package build-optimized build
 
-# A cartwheel-server for Debian 12, which the image then takes in place of compiling its own.
-GIVEN_SERVER ?=
-docker: ## the image of one node; see docker/README.md
+docker-engine:
 	@docker version > /dev/null 2>&1 || { echo "make $(or $(MAKECMDGOALS),docker): no Docker engine answers" >&2; exit 1; }
-	@$(if $(GIVEN_SERVER),cp "$(GIVEN_SERVER)",rm -f) docker/given-server
-	@docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE) --build-arg IS_GIVEN=$(if $(GIVEN_SERVER),yes) \
+
+# A cartwheel-server for this machine's Debian, which the image then takes in place of the optimised one.
+GIVEN_SERVER ?=
+docker: docker-engine $(if $(GIVEN_SERVER),packages,optimized) ## the image of one node; see docker/README.md
+	@docker/context "$(or $(GIVEN_SERVER),build-optimized/cartwheel-server)" build/image
+	@docker build $(DOCKER_BUILD_ARGS) -t $(DOCKER_IMAGE) --build-arg RELEASE="$$(. /etc/os-release && echo $$VERSION_CODENAME)" \
 	  --build-arg VERSION="$$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' server/text/version.h)" \
-	  --build-arg REVISION="$$(git rev-parse HEAD 2> /dev/null || echo unknown)" .
+	  --build-arg REVISION="$$(git rev-parse HEAD 2> /dev/null || echo unknown)" build/image
 
 docker-up: docker ## a cluster of three in containers, on ports 7001 to 7003; more with FILES=compose.five.yaml or compose.regions.yaml
 	@docker/cluster up $(FILES)
@@ -109,7 +111,7 @@ docker-down: ## ends it; its data stay for the next time
 	@docker/cluster down
 
 clean: ## removes every build directory
-	@rm -rf build build-* docker/given-server
+	@rm -rf build build-*
 
 ##@ Develop
 # A file with tests or the source that it mirrors, a folder, a suite or one test (tests/only.py).
@@ -127,10 +129,10 @@ build: test-packages ## build/cartwheel-server and the tests
 	$(call compile,release)
 
 format: clang-packages ## rewrites all sources as .clang-format says
-	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 -i
+	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-22 -i
 
 format-check: clang-packages
-	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-19 --dry-run -Werror
+	@git ls-files -co --exclude-standard '*.h' '*.cc' | xargs clang-format-22 --dry-run -Werror
 
 lint: ## shellcheck, flake8 and mypy on scripts, but for those of tests/older_scripts.txt
 	@.ci/install-packages git shellcheck flake8 mypy
@@ -166,7 +168,7 @@ nightly: ## every kind of check, in 100 minutes beside the builds, and a table; 
 asan asan-unit sim-mutations: export ASAN_OPTIONS ?= malloc_context_size=2:quarantine_size_mb=16:max_uar_stack_size_log=16
 asan-build: clang-packages
 	$(call compile,asan)
-asan: asan-build ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 19)
+asan: asan-build ## every test under AddressSanitizer and UndefinedBehaviorSanitizer (clang 22)
 	@ctest --test-dir build-asan -j $(JOBS) --output-on-failure --no-tests=error
 
 asan-unit: clang-packages ## the same without the tests that start servers
@@ -244,7 +246,7 @@ compat: server ## real Redis clients, then random requests compared with redis-s
 	@redis-compat/compare --commands 150 --canary | grep 'SETRANGE canary' > /dev/null
 
 compat-quick: server ## redis-cli, hiredis and redis-py alone
-	@.ci/install-packages redis-tools g++ libhiredis-dev openssl python3 python3-redis
+	@.ci/install-packages redis-tools libhiredis-dev openssl python3 python3-redis
 	@redis-compat/run --only redis-cli --only hiredis --only redis-py --only redis-cli-tls --only redis-py-tls
 
 crash: build ## kill -9 under load, a hundred times for each appendfsync
@@ -304,7 +306,8 @@ docker-test: docker ## containers alone and in a cluster: faults under load, cli
 
 OLD ?= HEAD~1
 docker-upgrade-test: docker ## a cluster of OLD (HEAD~1) becomes one of this tree, node after node, under load
-	@git archive $(OLD) | docker build $(DOCKER_BUILD_ARGS) -f docker/Dockerfile -t $(DOCKER_IMAGE):old -
+	@rm -rf build/of-old && mkdir build/of-old && git archive $(OLD) | tar -xC build/of-old
+	@$(MAKE) -C build/of-old docker DOCKER_IMAGE=$(DOCKER_IMAGE):old GIVEN_SERVER=
 	@tests/docker/run.py --image $(DOCKER_IMAGE) --from $(DOCKER_IMAGE):old
 
 # A context of kubectl, and the image of `make docker` under a name that the nodes of that Kubernetes can pull.
@@ -313,7 +316,7 @@ kubernetes-test: ## the chart under load in KUBE_CONTEXT: upgraded, scaled, with
 	@[ -n "$(KUBE_CONTEXT)" ] || { echo "make kubernetes-test: say which Kubernetes may be used, as KUBE_CONTEXT=name" >&2; exit 1; }
 	@tests/kubernetes/run.py --context "$(KUBE_CONTEXT)" --image "$(DOCKER_IMAGE)" $(KUBERNETES)
 
-debian-13-test: ## `make run` and `make test` on a bare Debian 13; needs root
+debian-13-test: ## `make run` and `make test` on a Debian 13 with nothing but the compiler and CMake; needs root
 	@tests/platforms/debian-13 --fresh
 
 arm64-test: server ## unit tests on an emulated 64-bit Arm, and a directory from there opens here; needs root

@@ -90,11 +90,6 @@ function(cartwheel_precompile target)
   if(NOT CARTWHEEL_PRECOMPILE)
     return()
   endif()
-  # g++ before 14 forgets the pragmas of a precompiled header (GCC bug 64117), with which those libraries turn off two
-  # false warnings. The preset `mutations` precompiles nothing, so `make nightly` still gives these warnings.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 14)
-    target_compile_options(${target} PRIVATE -Wno-array-bounds -Wno-stringop-overflow)
-  endif()
   target_precompile_headers(${target} PRIVATE <algorithm> <array> <bit> <bitset> <charconv> <cmath> <deque> <expected>
     <functional> <list> <map> <memory> <optional> <ranges> <set> <span> <string> <tuple> <variant> <vector>
     <boost/container/flat_map.hpp> <boost/container/small_vector.hpp> <boost/unordered/unordered_flat_map.hpp> ${ARGN})

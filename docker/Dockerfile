@@ -1,35 +1,11 @@
 # One Cartwheel node: `make docker` builds it, README.md beside this file tells how to run it.
 #
-# The steps are in the order of how seldom they change, and each copies only what it reads. So the classic builder,
-# which keeps no caches but its steps, installs packages again when their lists have changed, and compiles when the
-# sources have; a change of the tests, the documents, the configuration or the health check does neither.
+# Debian has no GCC 16 and no CMake 4.4, so the server is compiled outside. `make docker` puts it into the context, with
+# the names of the packages that its shared libraries come from, and names the release that it was compiled on.
 
-FROM debian:bookworm-slim AS build
-SHELL ["/bin/bash", "-euo", "pipefail", "-c"]
-RUN apt-get update -q && apt-get install -y -q --no-install-recommends make
-WORKDIR /src
-# The package lists stand in the Makefile.
-COPY Makefile ./
-COPY .ci/install-packages .ci/
-RUN make run-packages
-COPY CMakeLists.txt CMakePresets.json docker/given-serve[r] ./
-COPY .ci/compile .ci/units.cmake .ci/
-COPY resp resp
-COPY storage storage
-COPY cluster cluster
-COPY server server
-# With `make docker GIVEN_SERVER=...` CMake only sees that all files are here.
-ARG IS_GIVEN=
-# Symbols, which are not kept, would take a third of the time.
-RUN if [[ -n $IS_GIVEN ]]; then cmake --preset optimized && mkdir -p build && cp given-server build-optimized/cartwheel-server; \
-  else make optimized CMAKE_OPTIONS="-DCMAKE_CXX_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG'"; fi \
-  && strip --strip-debug -o build/cartwheel-server build-optimized/cartwheel-server
-# The packages that the program's shared libraries come from: what the second stage needs.
-RUN ldd build/cartwheel-server | awk '/=>/ { print "*/" $1 }' | xargs dpkg-query -S | cut -d: -f1 \
-  | sort -u > build/runtime-packages
-
-FROM debian:bookworm-slim
-COPY --from=build /src/build/runtime-packages /tmp/
+ARG RELEASE=bookworm
+FROM debian:$RELEASE-slim
+COPY runtime-packages /tmp/
 # The numbers of the user are fixed because the files in a volume carry them from one image to the next.
 # The pods of the chart need redis-cli and curl to leave their cluster.
 RUN apt-get update -q && xargs apt-get install -y -q --no-install-recommends redis-tools curl ca-certificates < /tmp/runtime-packages \
@@ -37,9 +13,9 @@ RUN apt-get update -q && xargs apt-get install -y -q --no-install-recommends red
   && groupadd --system --gid 999 cartwheel \
   && useradd --system --uid 999 --gid 999 --home-dir /data --shell /usr/sbin/nologin cartwheel \
   && install -d -o cartwheel -g cartwheel -m 0700 /data /backups
-COPY --from=build /src/build/cartwheel-server /usr/local/bin/
-COPY docker/cartwheel.conf /etc/cartwheel.conf
-COPY docker/healthcheck /usr/local/bin/cartwheel-healthcheck
+COPY cartwheel-server /usr/local/bin/
+COPY cartwheel.conf /etc/cartwheel.conf
+COPY healthcheck /usr/local/bin/cartwheel-healthcheck
 
 USER cartwheel
 WORKDIR /data

@@ -16,14 +16,14 @@ tidy() {
   local compile
   read -ra compile <<< "$flags"
   sed -E "s#^([^/].*)#$root/\1#; s#.*#\#include \"&\"#" "$1" > "$1.cc"
-  clang-tidy-19 --quiet --config-file="$root/.clang-tidy" --checks=-bugprone-suspicious-include \
+  clang-tidy-22 --quiet --config-file="$root/.clang-tidy" --checks=-bugprone-suspicious-include \
     --header-filter='.*/(resp|storage|cluster|server)/.*\.(h|cc)$' "$1.cc" -- "${compile[@]}" 2> /dev/null  # there it counts what it does not show
 }
 
 key_of() {
   local compile
   read -ra compile <<< "$flags"
-  { cat .clang-tidy "$1"; clang++-19 "${compile[@]}" -MM "$1" | tr -d '\\\n' | cut -d: -f2 | xargs cat; } |
+  { cat .clang-tidy "$1"; clang++-22 "${compile[@]}" -MM "$1" | tr -d '\\\n' | cut -d: -f2 | xargs cat; } |
     sha256sum | cut -c1-40
 }
 

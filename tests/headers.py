@@ -25,7 +25,7 @@ def words_of(*command):
     return subprocess.check_output(command, cwd=ROOT, text=True).split()
 
 
-COMPILER = ["clang++-19", "-std=c++23", f"-I{ROOT}", '-DCARTWHEEL_TESTS_DIR=""', '-DCARTWHEEL_SERVER=""',
+COMPILER = ["clang++-22", "-std=c++23", f"-I{ROOT}", '-DCARTWHEEL_TESTS_DIR=""', '-DCARTWHEEL_SERVER=""',
             "-DCARTWHEEL_SLOWDOWN=1", *words_of("pkg-config", "--cflags", "libuv", "spdlog", "luajit")]
 
 

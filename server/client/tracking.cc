@@ -109,9 +109,11 @@ void Tracking::Forget(Keys::iterator key, const Writer& writer) {
   for (const SessionId id : forgotten.mapped()) {
     Session* const session = find_(id);
     if (session == nullptr || !session->tracking.is_on || session->tracking.broadcasts) continue;
-    id == writer.session && session->tracking.skips_own_writes
-        ? Remember(forgotten.key(), id)
-        : Tell(*session, {{forgotten.key(), writer.write}});
+    if (id == writer.session && session->tracking.skips_own_writes) {
+      Remember(forgotten.key(), id);
+    } else {
+      Tell(*session, {{forgotten.key(), writer.write}});
+    }
   }
 }
 

@@ -32,8 +32,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$build/findings"
-if [ -z "${ASAN_SYMBOLIZER_PATH:-}" ] && command -v llvm-symbolizer-19 >/dev/null; then
-  ASAN_SYMBOLIZER_PATH=$(command -v llvm-symbolizer-19)
+if [ -z "${ASAN_SYMBOLIZER_PATH:-}" ] && command -v llvm-symbolizer-22 >/dev/null; then
+  ASAN_SYMBOLIZER_PATH=$(command -v llvm-symbolizer-22)
   export ASAN_SYMBOLIZER_PATH
 fi
 ran=0

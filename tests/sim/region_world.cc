@@ -279,9 +279,8 @@ class RegionWorld {
     Note(LookUntilNothing(kLongestRepairUs, [this] {
       const std::string report =
           Caller(cluster_, Living()[0]).Call({"CLUSTER", "VERIFY", "KEYS"}).text;
-      return report.starts_with("all owners of each")
-                 ? Violations()
-                 : Violations{{"G5 all owners become equal", "", report}};
+      if (report.starts_with("all owners of each")) return Violations();
+      return Violations{{"G5 all owners become equal", "", report}};
     }));
     AwaitAllWrites(0);
   }

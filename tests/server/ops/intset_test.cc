@@ -28,7 +28,8 @@ TEST(Intset, IntegersComeBack) {
 
 TEST(Intset, DamagedOnesAreRefused) {
   for (const std::string_view hex : {
-           "", "02000000",
+           "",
+           "02000000",
            "030000000100000001000000",  // integers of 3 bytes
            "02000000020000000100",      // fewer than it says
            "0200000001000000010002",    // and more

@@ -87,7 +87,8 @@ TEST(RedisDump, BytesThatAreNoValueBehindARightChecksumAreABadFormat) {
   for (const std::string_view hex : {
            "",    // no type
            "00",  // no string
-           "08", "f361",
+           "08",
+           "f361",
            "ff61",      // types that do not exist
            "00056162",  // fewer bytes than the length says
            "00016162",  // more

@@ -32,7 +32,9 @@ TEST(Zipmap, TheHeaderMayLeaveTheNumberOfFieldsOpen) {
 
 TEST(Zipmap, DamagedOnesAreRefused) {
   for (const std::string_view hex : {
-           "", "01", "0161",
+           "",
+           "01",
+           "0161",
            "010161010078",      // no end
            "020161010078ff",    // another number of fields
            "010161020078ff",    // a value that takes the end, too
