@@ -18,7 +18,8 @@ class OwnedContainer {
   OwnedContainer& operator=(OwnedContainer&&) noexcept = default;
   OwnedContainer(const OwnedContainer& other) : OwnedContainer(other.container_) {}
   OwnedContainer& operator=(const OwnedContainer& other) {
-    return *this = OwnedContainer(other.container_);
+    if (this != &other) *this = OwnedContainer(other.container_);
+    return *this;
   }
   ~OwnedContainer() = default;
 

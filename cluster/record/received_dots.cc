@@ -162,6 +162,10 @@ class ReceivedDots::Above {
   std::map<uint32_t, Bitmap> bitmaps_;
 };
 
+void ReceivedDots::DeleteAbove::operator()(Above* above) const {
+  delete above;
+}
+
 ReceivedDots::ReceivedDots() = default;
 ReceivedDots::~ReceivedDots() = default;
 ReceivedDots::ReceivedDots(ReceivedDots&&) noexcept = default;
@@ -171,7 +175,7 @@ ReceivedDots::ReceivedDots(const ReceivedDots& other) {
   for (const auto& [actor, from] : other.of_actor_) {
     OfActor& of_actor = of_actor_[actor];
     of_actor.base = from.base;
-    if (from.above) of_actor.above = std::make_unique<Above>(*from.above);
+    if (from.above) of_actor.above.reset(new Above(*from.above));
   }
 }
 
@@ -205,7 +209,7 @@ bool ReceivedDots::Add(Dot dot) {
       Raise(of_actor, of_actor.base);
     return true;
   }
-  if (!of_actor.above) of_actor.above = std::make_unique<Above>();
+  if (!of_actor.above) of_actor.above.reset(new Above());
   return of_actor.above->Add(dot.number);
 }
 
@@ -226,7 +230,7 @@ void ReceivedDots::RaiseBase(ActorId actor, uint64_t number) {
 
 void ReceivedDots::AddAll(ActorId actor, uint64_t first, uint64_t last) {
   OfActor& of_actor = of_actor_[actor];
-  if (!of_actor.above) of_actor.above = std::make_unique<Above>();
+  if (!of_actor.above) of_actor.above.reset(new Above());
   of_actor.above->Add({first, last});
   Raise(of_actor, of_actor.base);
 }
@@ -234,7 +238,7 @@ void ReceivedDots::AddAll(ActorId actor, uint64_t first, uint64_t last) {
 void ReceivedDots::RemoveAll(ActorId actor, uint64_t first, uint64_t last) {
   storage::Check(!IsClosed(actor), "a closed actor has too many numbers for a set");
   OfActor& of_actor = of_actor_[actor];
-  if (!of_actor.above) of_actor.above = std::make_unique<Above>();
+  if (!of_actor.above) of_actor.above.reset(new Above());
   if (of_actor.base > last) of_actor.above->Add({last + 1, of_actor.base});
   of_actor.above->Remove({first, last});
   of_actor.base = std::min(of_actor.base, first - 1);
@@ -247,7 +251,7 @@ void ReceivedDots::Join(const ReceivedDots& other) {
   for (const auto& [actor, theirs] : other.of_actor_) {
     OfActor& of_actor = of_actor_[actor];
     if (theirs.above) {
-      if (!of_actor.above) of_actor.above = std::make_unique<Above>();
+      if (!of_actor.above) of_actor.above.reset(new Above());
       of_actor.above->Add(*theirs.above);
     }
     Raise(of_actor, theirs.base);
@@ -316,7 +320,7 @@ bool ReceivedDots::TakeActor(std::string_view& in, OfActor& of_actor, uint64_t& 
   const auto runs = NextVarint(in);
   if (!base || !runs || *base > kMaxDotNumber || (*base == 0 && *runs == 0)) return false;
   of_actor.base = *base;
-  if (*runs > 0) of_actor.above = std::make_unique<Above>();
+  if (*runs > 0) of_actor.above.reset(new Above());
   uint64_t before = *base;
   for (uint64_t i = 0; i < *runs; ++i) {
     const auto distance = NextVarint(in);

@@ -86,9 +86,14 @@ class ReceivedDots {
   // The set of one actor's numbers above its base. It is defined in received_dots.cc, so that only
   // that file includes Roaring.
   class Above;
+  // With the default deleter, each source that includes this header would need all of Above.
+  struct DeleteAbove {
+    void operator()(Above* above) const;
+  };
   struct OfActor {
     uint64_t base = 0;
-    std::unique_ptr<Above> above;  // nullptr if the set is empty; never contains base + 1
+    // nullptr if the set is empty; never contains base + 1
+    std::unique_ptr<Above, DeleteAbove> above;
     bool operator==(const OfActor& other) const;
   };
 

@@ -29,6 +29,7 @@ Dot LastDotIn(const Page& changed, std::span<const Dot> dots) {
   return {writer, changed.container.context.Highest(writer)};
 }
 
+const Delta& DeltaOfPage(Delta&&, size_t) = delete;
 const Delta& DeltaOfPage(const Delta& delta, size_t page) {
   return page == 0 ? delta : delta.of_more_pages[page - 1];
 }

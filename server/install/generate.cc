@@ -191,6 +191,7 @@ int Generate(std::span<const std::string_view> args) {
 }  // namespace
 }  // namespace cartwheel::server
 
+// NOLINTNEXTLINE(bugprone-exception-escape): fmt throws for a bad format, and the build then fails
 int main(int argc, char** argv) {
   const std::vector<std::string_view> args(argv + 1, argv + argc);
   return cartwheel::server::Generate(args);
