@@ -34,11 +34,18 @@ void OwnTeam::Load() {
   peer_changes_ = UINT64_MAX;
 }
 
+// The log is loaded again without the owners that are gone. A holder first ends its term in order,
+// or its writes under way would be uncertain. Committed loads its log then.
 void OwnTeam::SetDuties(Duties duties, Time now) {
   const bool has_other_majority = duties.gone != duties_.gone;
+  const bool ends_term_first = office_ && duties.gone.size() > duties_.gone.size();
   const bool has_new_epoch = duties.epoch != duties_.epoch;
   duties_ = std::move(duties);
-  if (has_other_majority) StartAnew(now);
+  if (ends_term_first) {
+    office_->needs_new_term = true;
+  } else if (has_other_majority) {
+    StartAnew(now);
+  }
   replica_.log().SetEpoch(context_.ring.epoch());
   if (has_new_epoch) election_.Hasten();
 }
@@ -620,7 +627,13 @@ void OwnTeam::Committed(bool committed, Time now) {
     for (const auto& [from, question] : lease_questions_)
       AnswerLease(from, question, now.monotonic_us);
     lease_questions_.clear();
-    if (office_) TellReleases(*office_);
+    if (office_) return TellReleases(*office_);
+    const bool counts_gone_owner = 1 + others_.size() + duties_.gone.size() > id_.size();
+    if (counts_gone_owner) {
+      election_.GiveUp(now.monotonic_us);
+      Load();
+      WakeAt(now.monotonic_us);
+    }
     return;
   }
   EndOffice(committed_end_);

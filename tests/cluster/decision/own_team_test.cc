@@ -45,6 +45,30 @@ TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
   EXPECT_EQ(ValueAt(kA, 1), "old");
 }
 
+TEST_F(TeamOfThree, AWriteUnderWayIsAcknowledgedThoughAnOwnerIsDeclaredDead) {
+  Stop(kY);
+  Run(kSecondUs);
+  const Term term = TeamsOf(kA).Enter(Moving());
+  ASSERT_NE(term, kNoTerm);
+  Machine& machine = machines_[kA];
+  const std::string key = Key(1);
+  const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, WriteWay::kEntry);
+  ASSERT_TRUE(id.has_value());
+  {
+    const OpenKeys::Capture capture = TeamsOf(kA).Capture(Moving());
+    machine.store->Write({0, key}, Change::Put("kept", kNoExpiry), now().unix_ms);
+  }
+  machine.node->writes().Logged(*id, Moving(), {0, key}, machine.store->effect, {}, now());
+  TeamsOf(kA).Leave(Moving(), term);
+
+  gone = kY;
+  SetRing(State::kBefore);
+  Run(kSecondUs);
+  EXPECT_EQ(OutcomeOf(*id), WriteOutcome());
+  EXPECT_EQ(ValueAt(kX, 1), "kept");
+  EXPECT_GT(TeamsOf(kA).Enter(Moving()), term);
+}
+
 // X may have been the only follower with the last entries of A.
 TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskMakesNoMajorityForATerm) {
   const auto has_term = [this](size_t at) {
