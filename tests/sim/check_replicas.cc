@@ -1,6 +1,7 @@
 #include "tests/sim/check_replicas.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/retraction.h"
@@ -74,10 +75,12 @@ std::string Describe(const Container& container) {
 
 void DotRegister::NoteMessage(std::string_view key, const Container& container, Host from) {
   Note(key, container, "in a message of node " + std::to_string(from));
+  NoteNames(container);
 }
 
 void DotRegister::NoteStore(std::string_view key, const Container& container, Host node) {
   Note(key, container, "in the store of node " + std::to_string(node));
+  NoteNames(container);
   auto& dots = stored_at_[std::string(key)];
   for (const Version& version : container.versions) dots[version.dot].insert(node);
 }
@@ -105,10 +108,6 @@ void DotRegister::Note(std::string_view key, const Container& container, const s
     const auto [at, is_new] = writes_.try_emplace(version.dot);
     if (is_new) {
       at->second = {std::string(key), ContentOf(version), where};
-      cluster::Dot& name =
-          by_bytes_.try_emplace(std::string(version.bytes), version.dot).first->second;
-      // The second attempt of a SET has retracted the first one, and is the write from then on.
-      if (version.value_dot == version.dot && HasRetraction(container)) name = version.dot;
       continue;
     }
     const std::string content = ContentOf(version);
@@ -117,6 +116,18 @@ void DotRegister::Note(std::string_view key, const Container& container, const s
                            NameOf(version.dot) + " is " + at->second.key + "=" +
                                at->second.content + " " + at->second.where + ", and " +
                                std::string(key) + "=" + content + " " + where});
+  }
+}
+
+void DotRegister::NoteNames(const Container& container) {
+  if (container.paging) {
+    for (const cluster::Page& page : container.paging->pages) NoteNames(page.container);
+  }
+  for (const Version& version : container.versions) {
+    if (std::exchange(writes_.at(version.dot).is_named, true)) continue;
+    Dot& name = by_bytes_.try_emplace(std::string(version.bytes), version.dot).first->second;
+    // The second attempt of a SET has retracted the first one, and is the write from then on.
+    if (version.value_dot == version.dot && HasRetraction(container)) name = version.dot;
   }
 }
 

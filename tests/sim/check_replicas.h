@@ -28,11 +28,13 @@ class DotRegister {
   const Violations& violations() const { return violations_; }
   // The dots of versions of a key that were seen in a store that has lost nothing since.
   std::set<cluster::Dot> StoredDotsOf(const std::string& key) const;
-  // The name under which these bytes, which are written once, were seen first.
+  // The name under which these bytes, which are written once, were seen first. An open key names
+  // nothing, since its write may be taken back and be made again under another dot.
   std::optional<cluster::Dot> DotOf(const std::string& bytes) const;
 
  private:
   void Note(std::string_view key, const cluster::Container& container, const std::string& where);
+  void NoteNames(const cluster::Container& container);
   void NoteElements(std::string_view key, const cluster::Container& container,
                     const std::string& where);
 
@@ -40,6 +42,7 @@ class DotRegister {
     std::string key;
     std::string content;  // everything but the siblings around it
     std::string where;    // it was first seen
+    bool is_named = false;
   };
   std::map<cluster::Dot, Write> writes_;
   std::map<std::string, cluster::Dot> by_bytes_;

@@ -536,6 +536,15 @@ TEST(CheckWait, FindsAWriteThatFewerHaveThanWasTold) {
   EXPECT_TRUE(CheckWait(wait, write, 0).empty());
 }
 
+TEST(DotRegister, DoesNotNameAValueByAnAttemptThatMayBeTakenBack) {
+  DotRegister dots;
+  dots.NoteOpenKey("k", Holding("a", {kActor, 1}), 0);
+  EXPECT_EQ(dots.DotOf("a"), std::nullopt);
+  dots.NoteOpenKey("k", Holding("a", {kActor, 2}), 1);
+  dots.NoteStore("k", Holding("a", {kActor, 2}), 1);
+  EXPECT_EQ(dots.DotOf("a"), (cluster::Dot{kActor, 2}));
+}
+
 TEST(DotRegister, KnowsTheNameOfAValue) {
   DotRegister dots;
   dots.NoteMessage("k", Holding("a", {kActor, 3}), 0);
