@@ -81,14 +81,14 @@ class Damage(unittest.TestCase):
         keys = [f"the key of node {i}".encode() for i in range(3)]  # one of the nodes is the coordinator
         for key in keys:
             self.nodes[0]("DYN.QUORUM", "W", 3, "SET", key, "a")
-        for node in self.nodes:  # so that the records are in the data file alone
+        for node, key in zip(self.nodes, keys):
+            # The record must be in the data file alone, and the last repair may have written it again.
             node("SAVE")
             node.kill()
             node.start()
             await_complete(self.nodes)
-        until(lambda: b"hold the same" in self.nodes[0]("CLUSTER VERIFY"))  # later comparisons read no record
-        self.nodes[0]("RPUSH", "another key", "for the term")
-        for node, key in zip(self.nodes, keys):
+            until(lambda: b"hold the same" in node("CLUSTER VERIFY"))  # later comparisons read no record
+            node("RPUSH", "another key", "for the term")
             damage_store_key(node, key)
             self.assertEqual(node("APPEND", key, "b"), 2)
             until(lambda: node.info("damaged_records_found") > 0)
