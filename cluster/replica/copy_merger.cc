@@ -235,6 +235,8 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::ReconcileUnwatched(
 void CopyMerger::MarkRebuilt(Partition partition) {
   StoredRecord& record = record_;
   for (std::string& store_key : records_.losses().TakeNoted(partition)) {
+    // A tree from before the damage still has the record's old digest, which nothing can take out.
+    records_.trees().Drop(partition);
     const auto parts = DecodeStoreKey(store_key);
     if (!parts || PartitionOf(parts->slot) != partition) continue;
     const std::optional<PageRange> page = parts->page;

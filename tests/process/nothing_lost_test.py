@@ -95,6 +95,7 @@ class Damage(unittest.TestCase):
             await_complete(self.nodes)
         self.assert_everywhere([b"ab"] * 3, "MGET", *keys)
         until(lambda: [node("DBSIZE") for node in self.nodes] == [4] * 3)
+        until(lambda: b"hold the same" in self.nodes[0]("CLUSTER VERIFY"))
 
 
 class DamageAlone(unittest.TestCase):
