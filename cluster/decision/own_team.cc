@@ -34,8 +34,8 @@ void OwnTeam::Load() {
   peer_changes_ = UINT64_MAX;
 }
 
-// The log is loaded again without the owners that are gone. A holder first ends its term in order,
-// or its writes under way would be uncertain. Committed loads its log then.
+// When an owner is declared dead, the team starts anew without it. A holder first finishes its
+// writes, which would otherwise be uncertain. It starts anew in Committed, once its term has ended.
 void OwnTeam::SetDuties(Duties duties, Time now) {
   const bool has_other_majority = duties.gone != duties_.gone;
   const bool ends_term_first = office_ && duties.gone.size() > duties_.gone.size();
@@ -630,8 +630,7 @@ void OwnTeam::Committed(bool committed, Time now) {
     if (office_) return TellReleases(*office_);
     const bool counts_gone_owner = 1 + others_.size() + duties_.gone.size() > id_.size();
     if (counts_gone_owner) {
-      election_.GiveUp(now.monotonic_us);
-      Load();
+      StartAnew(now);
       WakeAt(now.monotonic_us);
     }
     return;

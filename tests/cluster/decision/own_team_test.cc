@@ -14,6 +14,20 @@ class TeamOfThree : public MovingNodes {
   Teams& TeamsOf(size_t at) { return machines_[at].node->teams(); }
   bool IsHandedOverTo(size_t at) { return TeamsOf(at).Arrived()[Moving()]; }
 
+  // Makes a write as an entry of the log. Nothing is sent before the next turn.
+  std::optional<RequestId> AddEntry(size_t at, size_t number, const std::string& value) {
+    Machine& machine = machines_[at];
+    const std::string key = Key(number);
+    const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, WriteWay::kEntry);
+    if (!id) return std::nullopt;
+    {
+      const OpenKeys::Capture capture = TeamsOf(at).Capture(Moving());
+      machine.store->Write({0, key}, Change::Put(value, kNoExpiry), now().unix_ms);
+    }
+    machine.node->writes().Logged(*id, Moving(), {0, key}, machine.store->effect, {}, now());
+    return *id;
+  }
+
   // Only the talk of teams gets through, and signs of life.
   void HoldBackRecords() {
     passes_over = [](const Message& message) {
@@ -27,15 +41,7 @@ class TeamOfThree : public MovingNodes {
 TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
   Write(kA, 1, "old");
   ASSERT_NE(TeamsOf(kA).Enter(Moving()), kNoTerm);
-  Machine& machine = machines_[kA];
-  const std::string key = Key(1);
-  const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, WriteWay::kEntry);
-  ASSERT_TRUE(id.has_value());
-  {
-    const OpenKeys::Capture capture = TeamsOf(kA).Capture(Moving());
-    machine.store->Write({0, key}, Change::Put("open", kNoExpiry), now().unix_ms);
-  }
-  machine.node->writes().Logged(*id, Moving(), {0, key}, machine.store->effect, {}, now());
+  ASSERT_TRUE(AddEntry(kA, 1, "open").has_value());
   passes_over = [](const Message&) { return true; };
   Settle();
   ASSERT_EQ(ValueAt(kA, 1), "open");
@@ -50,15 +56,8 @@ TEST_F(TeamOfThree, AWriteUnderWayIsAcknowledgedThoughAnOwnerIsDeclaredDead) {
   Run(kSecondUs);
   const Term term = TeamsOf(kA).Enter(Moving());
   ASSERT_NE(term, kNoTerm);
-  Machine& machine = machines_[kA];
-  const std::string key = Key(1);
-  const auto id = machine.node->BeginWrite({0, key}, {}, now(), false, WriteWay::kEntry);
+  const auto id = AddEntry(kA, 1, "kept");
   ASSERT_TRUE(id.has_value());
-  {
-    const OpenKeys::Capture capture = TeamsOf(kA).Capture(Moving());
-    machine.store->Write({0, key}, Change::Put("kept", kNoExpiry), now().unix_ms);
-  }
-  machine.node->writes().Logged(*id, Moving(), {0, key}, machine.store->effect, {}, now());
   TeamsOf(kA).Leave(Moving(), term);
 
   gone = kY;
