@@ -235,8 +235,6 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::ReconcileUnwatched(
 void CopyMerger::MarkRebuilt(Partition partition) {
   StoredRecord& record = record_;
   for (std::string& store_key : records_.losses().TakeNoted(partition)) {
-    // A tree from before the damage still has the record's old digest, which nothing can take out.
-    records_.trees().Drop(partition);
     const auto parts = DecodeStoreKey(store_key);
     if (!parts || PartitionOf(parts->slot) != partition) continue;
     const std::optional<PageRange> page = parts->page;
@@ -257,6 +255,8 @@ void CopyMerger::MarkRebuilt(Partition partition) {
       EncodePageKey(large->store_key, large->directory.At(page->first).range, listed);
     listed == record.store_key ? pages_.EraseRecord(record) : records_.Erase(record);
   }
+  // A tree from before a loss still has the digests of the lost records.
+  records_.trees().Drop(partition);
   records_.vnodes().MarkComplete(partition);
 }
 
