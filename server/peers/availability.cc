@@ -1,5 +1,6 @@
 #include "server/peers/availability.h"
 
+#include <utility>
 #include <variant>
 
 namespace cartwheel::server {
@@ -20,14 +21,14 @@ void Availability::OnMessage(cluster::NodeId from, const cluster::Message& messa
     to_release_.insert(from);
   } else if (std::holds_alternative<cluster::Released>(message)) {
     awaited_.erase(from);
-  } else if (std::holds_alternative<cluster::Ping>(message) && !drains_until_us_) {
+  } else if (std::holds_alternative<cluster::Ping>(message) && !drains()) {
     Tell(from);
   }
 }
 
 void Availability::Tell(cluster::NodeId peer) {
   if (!peers_.health().IsLinked(peer)) return;
-  if (drains_until_us_) {
+  if (drains()) {
     peers_.SendAnyway(peer, cluster::Stopping{});
     awaited_.insert(peer);
   } else if (!is_starting_) {
@@ -39,6 +40,11 @@ void Availability::SetStarting(bool is_starting) {
   is_starting_ = is_starting;
   if (drains_until_us_) return;
   peers_.status().SetOwnPhase(is_starting ? PeerPhase::kStarts : PeerPhase::kServes);
+  for (const cluster::NodeId peer : peers_.health().Linked()) Tell(peer);
+}
+
+void Availability::SetLeaving(bool is_leaving) {
+  if (std::exchange(is_leaving_, is_leaving) == is_leaving) return;
   for (const cluster::NodeId peer : peers_.health().Linked()) Tell(peer);
 }
 

@@ -5,7 +5,8 @@
 // other coordinators until it says Started.
 //
 // A node that is to stop *drains*. It says Stopping, and its peers choose other coordinators. Each
-// peer answers Released once it has the replies to all commands that it passed there.
+// peer answers Released once it has the replies to all commands that it passed there. A node that
+// leaves its cluster does the same before it is taken out.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +33,8 @@ class Availability {
 
   // Whether it waits for its links.
   void SetStarting(bool is_starting);
+  // Whether it owns nothing any more, and is about to be taken out. That can be called off.
+  void SetLeaving(bool is_leaving);
   // Does nothing if the drain has begun before.
   void BeginDrain(int64_t now_us);
   // Returns the peers that are still to release this node, without the silent ones.
@@ -51,10 +54,12 @@ class Availability {
   }
 
  private:
+  bool drains() const { return is_leaving_ || drains_until_us_; }
   void Tell(cluster::NodeId peer);
 
   cluster::Peers& peers_;
   bool is_starting_ = false;
+  bool is_leaving_ = false;
   std::optional<int64_t> drains_until_us_;
   std::set<cluster::NodeId> awaited_;
   std::set<cluster::NodeId> to_release_;

@@ -196,7 +196,14 @@ void MembershipDriver::Stage(Now now) {
 
 cluster::Roster::Report MembershipDriver::ReportOf(Now now) {
   cluster::Node& node = node_.node();
-  Roster::Report report{.drained = node.repair().cleanup().IsDrained(),
+  const auto is_self_that_left = [&](const cluster::TopologyMember& member) {
+    return member.node == node.self() && cluster::HasLeft(*membership_.topology(), member);
+  };
+  const bool is_leaving = membership_.topology() != nullptr &&
+                          std::ranges::any_of(membership_.topology()->members, is_self_that_left);
+  node_.availability().SetLeaving(is_leaving);
+  const bool owes_replies = is_leaving && !node_.availability().Awaited().empty();
+  Roster::Report report{.drained = node.repair().cleanup().IsDrained() && !owes_replies,
                         .keys = 0,
                         .bytes = 0,
                         .arrived = node.Arrived(),
