@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/base/slack.h"
+#include "cluster/replica/short_images.h"
 #include "cluster/replica/take_copy.h"
 #include "cluster/replica/undo.h"
 #include "cluster/wire/message_fields.h"
@@ -144,6 +145,7 @@ void TeamReplica::CloseEntry() {
   if (std::exchange(has_writes_, false)) log_->Add(entry_.Take());
   if (gathering_.empty()) return;
   images_.push_back({log_->state().log.end(), gathering_.Take()});
+  ShortenImages(context_.store.engine(), images_.back().taken);
   is_unstored_ = true;
 }
 

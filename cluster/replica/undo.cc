@@ -78,12 +78,13 @@ std::string BeforeSplices(RecordStore& records, std::string_view store_key,
 
 void UndoKey(PageStore& pages, const std::string& store_key, const ImagesOfKey& images) {
   RecordStore& records = pages.records();
+  const bool has_root = images.root || !images.splices.empty();
+  const std::string record = has_root ? BeforeSplices(records, store_key, images) : "";
   LargeCollection* large = pages.Find(store_key);
   if (large != nullptr) ErasePages(pages, *large, images);
   StoredRecord root;
   root.store_key = store_key;
-  if (images.root || !images.splices.empty()) {
-    const std::string record = BeforeSplices(records, store_key, images);
+  if (has_root) {
     records.LoadToChange(root);
     std::optional<Container> before = ContainerIn(records, {store_key, record});
     if (!before && !images.splices.empty()) records.NoteLoss(root.partition(), store_key);

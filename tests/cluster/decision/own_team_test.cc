@@ -51,6 +51,22 @@ TEST_F(TeamOfThree, ARestartTakesAnOpenEntryBack) {
   EXPECT_EQ(ValueAt(kA, 1), "old");
 }
 
+TEST_F(TeamOfThree, ARestartTakesSmallChangesOfALongValueBack) {
+  const std::string old(8000, 'a');
+  Write(kA, 1, old);
+  ASSERT_NE(TeamsOf(kA).Enter(Moving()), kNoTerm);
+  passes_over = [](const Message&) { return true; };
+  for (const std::string& value : {"b" + old.substr(1), old + "longer", old.substr(100), old}) {
+    ASSERT_TRUE(AddEntry(kA, 1, value).has_value());
+    Settle();
+    ASSERT_EQ(ValueAt(kA, 1), value);
+  }
+
+  Stop(kA);
+  Start(kA, State::kBefore);
+  EXPECT_EQ(ValueAt(kA, 1), old);
+}
+
 TEST_F(TeamOfThree, AWriteUnderWayIsAcknowledgedThoughAnOwnerIsDeclaredDead) {
   Stop(kY);
   Run(kSecondUs);
