@@ -87,7 +87,7 @@ std::string Outbox::TakeOutput(NodeId node) {
   if (std::exchange(queue->touched, false)) std::erase(touched_, node);
   queue->mark = 0;
   queue->standing.clear();
-  constexpr size_t kMostReserved = 64UL << 10;
+  constexpr size_t kMostReserved = 1UL << 20;
   queue->last_output = std::min(queue->output.size(), kMostReserved);
   queue->questions.Sent();
   return std::exchange(queue->output, {});

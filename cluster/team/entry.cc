@@ -66,7 +66,7 @@ void EntryWriter::Add(const KeyRef& ref, const DotList& dots, const PageRanges& 
 }
 
 std::string EntryWriter::Take() {
-  constexpr size_t kKeptBytes = 64UL << 10;
+  constexpr size_t kKeptBytes = 1UL << 20;
   std::string entry;
   if (names_.empty()) return entry;
   entry.reserve(1 + kMaxVarintBytes + names_.size() + bodies_.size());
