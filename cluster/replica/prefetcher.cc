@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/record/block_record.h"
 #include "cluster/record/store_key.h"
 
 namespace cartwheel::cluster {
@@ -19,6 +20,12 @@ void Prefetcher::Prefetch(std::span<const KeyRef> keys) {
     records_.trees().Prefetch(partition);
   }
   records_.engine().Prefetch(storage::Keyspace::kData, views_);
+  boost::container::small_vector<std::string_view, 16> listed;  // by BlockRecords
+  for (const KeyRef& ref : keys) {
+    if (IsBlockRecord(ref.key)) listed.push_back(ref.key);
+  }
+  if (!listed.empty())
+    records_.engine().Prefetch(storage::Keyspace::kMeta, {listed.data(), listed.size()});
   for (const std::string_view store_key : views_)
     records_.trees().PrefetchLeaf(PartitionOf(SlotIn(store_key)), store_key);
 }

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/replica/prefetcher.h"
 #include "server/calls/second_attempt.h"
 #include "server/execute/block.h"
 #include "server/execute/stored_args.h"
@@ -77,7 +78,13 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
     KeyIndexesOf(*call.command, call.args, indexes);
     for (const size_t index : indexes)
       call.request.keys.push_back({call.options.database, call.args[index]});
-    if (call.command->HasTrait(kCarriesStep)) return ParseStep(call);
+    if (call.command->HasTrait(kCarriesStep)) {
+      const CallStage next = ParseStep(call);
+      constexpr size_t kMostPrefetched = 512;  // more would not stay in the processor's cache
+      const std::span<const cluster::KeyRef> keys = call.request.keys;
+      store_.prefetcher().Prefetch(keys.first(std::min(keys.size(), kMostPrefetched)));
+      return next;
+    }
     return indexes.empty() ? CallStage::kBlockIsReady : CallStage::kStart;
   }
   const auto parsed =
