@@ -20,7 +20,7 @@ test_of() {
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
-    hands-over-no-term | moves-home-at-once | amnesia | keeps-revoked-grants) echo cluster TeamOfThree ;;
+    hands-over-no-term | moves-home-at-once | amnesia | keeps-revoked-grants | rebuilding) echo cluster TeamOfThree ;;
     ignores-earlier-leases | forgets-leases-at-start) echo cluster LeaseOfCutOwner ;;
     skips-source) echo cluster Moves ;;
     oneside) echo cluster MovingWrite ;;
@@ -79,7 +79,7 @@ look_for() {  # the same
   read -r program suite < <(test_of "$1")
   case $1 in
     # The tests below plant these themselves.
-    replytime | rebuilding | later | keeps-first-attempt | dials-record-only | records-unreached | two-decide) return 0 ;;
+    replytime | later | keeps-first-attempt | dials-record-only | records-unreached | two-decide) return 0 ;;
     # The first is a precaution, and nothing has found what goes wrong without it. tests/process/copies_test.cc has the second.
     mixes-epochs | lets-twins-in) return 0 ;;
   esac

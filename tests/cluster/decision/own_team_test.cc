@@ -103,6 +103,28 @@ TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskMakesNoMajorityForATerm) {
   EXPECT_TRUE(has_term(kA) || has_term(kX) || has_term(kY));
 }
 
+// A stands still while Y promises a later term to X, and then forgets that.
+TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskGivesAFormerHolderNoLease) {
+  Write(kA, 1, "a replica that starts empty would rebuild");
+  Run(kSecondUs);
+  const Term term = TeamsOf(kA).TeamOf(Moving())->term();
+  std::unique_ptr<Node> standing_still = std::move(machines_[kA].node);
+  for (const size_t other : {kB, kX, kY}) machines_[other].node->PeerDown(IdOf(kA), now());
+  Run(kSecondUs);
+  ASSERT_GT(std::max(TeamsOf(kX).TeamOf(Moving())->term(), TeamsOf(kY).TeamOf(Moving())->term()),
+            term);
+  Stop(kX);
+  Stop(kY);
+  machines_[kA].node = std::move(standing_still);
+  machines_[kY] = {};
+  Start(kY, State::kBefore);
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_FALSE(TeamsOf(kA).MayRead(Moving(), now().monotonic_us));
+    Run(20'000);
+  }
+  EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
+}
+
 // A finishes a decision, so both others sound at once. Y has the answer of X from before.
 TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
   const Term first = TeamsOf(kA).Enter(Moving());

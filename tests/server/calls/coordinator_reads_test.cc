@@ -164,7 +164,7 @@ TEST_F(LoneRead, ThatLacksAWriteOfItsClientIsNotOvertakenByTheNextOne) {
               testing::AnyOf(testing::StartsWith("$3\r\nnew\r\n"), testing::StartsWith("-")));
 }
 
-// Each runs without and with its mutation, which random faults seldom find.
+// It runs without and with its mutation, which random faults seldom find.
 class LoneReadRule : public LoneRead, public testing::WithParamInterface<bool> {};
 INSTANTIATE_TEST_SUITE_P(IsMutated, LoneReadRule, testing::ValuesIn(WithoutAndWithFault()));
 
@@ -181,8 +181,7 @@ TEST_P(LoneReadRule, AnAnswerAgesFromItsQuestion) {
   EXPECT_EQ(nodes_.at(third_).Exchange("client", "GET k\r\n").contains("old"), GetParam());
 }
 
-TEST_P(LoneReadRule, AnOwnerThatLostItsDiskConfirmsNothing) {
-  const Planted planted(GetParam() ? Mutation::kConfirmsRebuilding : Mutation::kNone);
+TEST_F(LoneRead, IsNotConfirmedByAnOwnerThatLostItsDisk) {
   nodes_.CutOff(third_);
   EXPECT_EQ(nodes_.Run(first_, "SET k new"), "OK");
   nodes_.LoseData(second_);
@@ -190,7 +189,7 @@ TEST_P(LoneReadRule, AnOwnerThatLostItsDiskConfirmsNothing) {
   nodes_.Advance(1'100'000);   // both wait for their other links
   EXPECT_FALSE(ReadsAlone());  // the lease is wanted again
   nodes_.Advance(400'000);
-  EXPECT_EQ(ReadsAlone(), GetParam());
+  EXPECT_FALSE(ReadsAlone());
 }
 
 }  // namespace

@@ -73,16 +73,24 @@ TEST_F(SecondAttempt, MakesTheSetsOfAPipelineInTheirOrder) {
   EXPECT_EQ(AfterHealing("MGET k j"), "1) \"b\"\n2) \"c\"");
 }
 
-class SecondAttemptRule : public SecondAttempt, public testing::WithParamInterface<bool> {};
-INSTANTIATE_TEST_SUITE_P(IsMutated, SecondAttemptRule, testing::ValuesIn(WithoutAndWithFault()));
-
-TEST_P(SecondAttemptRule, RetractsAFirstOneThatOnlyTheCoordinatorHas) {
-  const Planted planted(GetParam() ? Mutation::kKeepsFirstAttempt : Mutation::kNone);
+TEST_F(SecondAttempt, LeavesNothingOfAFirstOneThatOnlyTheCoordinatorHas) {
   RunHeardBy("MSET k new j new", {});
   LoseCoordinator();
   EXPECT_EQ(Replies(), "+OK\r\n");
   EXPECT_EQ(nodes_.Run(other_, "DEL k j"), "(integer) 2");
-  EXPECT_EQ(AfterHealing("EXISTS k j"), GetParam() ? "(integer) 2" : "(integer) 0");
+  EXPECT_EQ(AfterHealing("EXISTS k j"), "(integer) 0");
+}
+
+class SecondAttemptRule : public SecondAttempt, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(IsMutated, SecondAttemptRule, testing::ValuesIn(WithoutAndWithFault()));
+
+TEST_P(SecondAttemptRule, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
+  const Planted planted(GetParam() ? Mutation::kKeepsFirstAttempt : Mutation::kNone);
+  RunHeardBy("SET k new", {other_, gateway_});
+  LoseCoordinator();
+  EXPECT_EQ(nodes_.Run(other_, "DEL k"), "(integer) 1");
+  EXPECT_EQ(Replies(), "+OK\r\n");
+  EXPECT_EQ(AfterHealing("GET k"), GetParam() ? "\"new\"" : "(nil)");
 }
 
 class SecondAttemptAtAnySize : public SecondAttempt, public testing::WithParamInterface<size_t> {
@@ -101,14 +109,6 @@ TEST_P(SecondAttemptAtAnySize, IsNotReplacedByAFirstOneThatComesAfterIt) {
   ASSERT_EQ(ReplyWithoutCoordinator(), "+OK\r\n");
   Deliver(gateway_, first_attempt, {coordinator_});
   EXPECT_EQ(AfterHealing("MGET {k}i {k}j"), "1) \"new\"\n2) \"later\"");
-}
-
-TEST_F(SecondAttempt, DoesNotBringBackAValueThatHasComeAndWasDeleted) {
-  RunHeardBy("SET k new", {other_, gateway_});
-  LoseCoordinator();
-  EXPECT_EQ(nodes_.Run(other_, "DEL k"), "(integer) 1");
-  EXPECT_EQ(Replies(), "+OK\r\n");
-  EXPECT_EQ(AfterHealing("GET k"), "(nil)");
 }
 
 // The other owner may have a lease from the lost coordinator.
