@@ -126,6 +126,8 @@ if ($locking) {
     step('session/too-late', function () use ($r) {
         throws(ErrorException::class, 'write', fn () => request('zoe', function () use ($r) {
             $r->set('PHP:zoe_LOCK', 'another request');
+            // Outside the home region, this waits until the node has what the home has decided.
+            equal($r->get('PHP:zoe_LOCK'), 'another request');
             $_SESSION['basket'] = 'bread';
         }));
         equal($r->get('PHP:zoe_LOCK'), 'another request');
