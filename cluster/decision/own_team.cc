@@ -94,6 +94,9 @@ bool OwnTeam::AwaitTerm(Partition partition, int64_t now_us) {
   if (!duties_.serving[partition] ||
       !(context_.store.IsComplete(partition) || context_.collector.CompleteIfAllIsHere(partition)))
     return false;
+  // A command on several partitions enters only its first one.
+  if (office_ && !context_.store.promises().HasNumbersLeft(partition, office_->term))
+    office_->needs_new_term = true;
   return std::exchange(awaited_until_us_, now_us + 2 * context_.options.retry_us) <= now_us;
 }
 

@@ -125,6 +125,15 @@ TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskGivesAFormerHolderNoLease) {
   EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
 }
 
+// The decisions of another region bring such terms.
+TEST_F(TeamOfThree, AHolderTakesANewTermForAnAwaitedPartitionThatHasALaterOne) {
+  const Term later = TeamsOf(kA).TeamOf(Moving())->term() + 5;
+  machines_[kA].store->promises().Promise(Moving(), later);
+  TeamsOf(kA).AwaitTerm(Moving(), now());
+  Run(200'000);
+  EXPECT_GT(TeamsOf(kA).TeamOf(Moving())->term(), later);
+}
+
 // A finishes a decision, so both others sound at once. Y has the answer of X from before.
 TEST_F(TeamOfThree, AnOwnerThatHasGivenWayLetsTheOtherOneFinishItsDecision) {
   const Term first = TeamsOf(kA).Enter(Moving());
