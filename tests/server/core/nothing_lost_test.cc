@@ -436,6 +436,13 @@ class StandIns : public Nodes {
     ASSERT_GT(At(3).server().parts().replica.RecordBytes({0, "k"}), 0U);
     ASSERT_EQ(At(0).server().parts().replica.RecordBytes({0, "k"}), 0U);
   }
+  // Node 4 reaches only node 2, which has missed the last write, and no longer doubts its copy.
+  void LeaveOnlyOldCopy() {
+    CutOff(4);
+    Heal(2, 4);
+    cluster_.Advance(12 * kSecond);
+    EXPECT_EQ(Run(4, "GET k", "newcomer"), "\"old\"");
+  }
   // Node 0 misses the writes, and then reaches only node 4, which knows nothing of the key.
   void HealFirstLinkAfter(const std::vector<std::string>& writes) {
     CutOff(0);
@@ -533,9 +540,7 @@ TEST_F(StandIns, AConnectionGetsAnErrorRatherThanLessThanItsOwnWrite) {
   Run(0, "SET k old");
   CutOff(2);
   Run(4, "SET k new");
-  CutOff(4);
-  Heal(2, 4);
-  cluster_.Advance(2 * kSecond);
+  LeaveOnlyOldCopy();
   for (const std::string line : {"GET k", "MGET k {k}other", "EXPIRE k 100"})
     EXPECT_THAT(Run(4, line), StartsWith("(error) CLUSTERDOWN")) << line;
   cluster_.HealAll();
@@ -547,11 +552,29 @@ TEST_F(StandIns, AConnectionRemembersWhatItHasWrittenToSeveralKeys) {
   Run(0, "SET k old");
   CutOff(2);
   Run(4, "EVAL \"redis.call('set', KEYS[2], 'new')\" 2 {k}other k");
-  CutOff(4);
-  Heal(2, 4);
-  cluster_.Advance(2 * kSecond);
+  LeaveOnlyOldCopy();
   for (const std::string line : {"GET k", "MGET {k}other k", "COPY k {k}other"})
     EXPECT_THAT(Run(4, line), StartsWith("(error) CLUSTERDOWN")) << line;
+}
+
+TEST_F(StandIns, AConnectionRemembersWhatItHasReadAtTheHolder) {
+  const std::vector<std::string> lines = {
+      "GET k",
+      "MGET {k}other k",
+      "SET k other NX GET",
+      "MGET elsewhere k",
+      "EVAL \"return redis.call('get', KEYS[1])\" 1 k",
+      "EVAL \"return redis.call('mget', KEYS[1], KEYS[2])\" 2 elsewhere k"};
+  Run(0, "SET k old");
+  CutOff(2);
+  Run(0, "SET k new");
+  for (const std::string& line : lines) {
+    cluster_.Advance(2 * kSecond);  // the holder gives its lease up
+    EXPECT_THAT(Run(4, line, line), HasSubstr("new"));
+  }
+  LeaveOnlyOldCopy();
+  for (const std::string& line : lines)
+    EXPECT_THAT(Run(4, "GET k", line), StartsWith("(error) CLUSTERDOWN")) << line;
 }
 
 TEST_F(StandIns, AConnectionGoesOnOnceNoNodeHasItsWrite) {
