@@ -7,20 +7,23 @@ simulate=$1
 tests=$2
 shift 2
 
-# Prints the program and the suite for a fault that seeds meet too seldom, or never.
+# Prints the program, and how the names of its tests begin, for a fault that seeds meet too seldom, or never.
 test_of() {
   case $1 in
     supersedes-unread) echo server GivenUp ;;
     subscribes-once | waits-for-silent) echo server WaitingInACluster ;;
     prepares-without-hold | commits-under-old-term | answers-without-ending | forgets-before-applied | \
       passes-old-intent | lists-without-pattern | reads-past-intent | writes-past-intent | no-intent-for-read-key | applies-any-intent) echo server Spanning ;;
+    passes-flush) echo server Spanning.NoReadOrListingShowsAPartOfAFlush ;;
+    believes-old-hints) echo server StandIns.AnOldHintIsNotShown ;;
+    counts-blank-stand-ins | forwards-one-keys-session) echo server StandIns.AConnection ;;
     keeps-borrowed) echo server BorrowingByAStandIn ;;
     follows-across-terms) echo server LinesAtTheirNode ;;
     releases-apart) echo server TeamsOfOneHolder ;;
     turnclock) echo server LoneRead ;;
     keeps-part-of-entry) echo server Clusters/OpenEntries ;;
     keeps-foreign-writes-secret) echo server ChoiceOfCoordinator ;;
-    hands-over-no-term | moves-home-at-once | amnesia | keeps-revoked-grants | rebuilding) echo cluster TeamOfThree ;;
+    hands-over-no-term | moves-home-at-once | amnesia | keeps-revoked-grants | rebuilding | anyepoch) echo cluster TeamOfThree ;;
     ignores-earlier-leases | forgets-leases-at-start) echo cluster LeaseOfCutOwner ;;
     skips-source) echo cluster Moves ;;
     oneside) echo cluster MovingWrite ;;
@@ -44,21 +47,20 @@ look_in_seeds() {  # a mutation, and the options
     log-*) runs=('--log --seeds 20000') ;;
     splits-without-* | merges-into-coarser | shares-removal-dots | tests-last-number | takes-any-delta | \
       clears-only-received | forgets-sweeps | tells-only-live-pages | skips-changes) runs=('--pages --seeds 3000') ;;
-    unread-alone | anyepoch | unconfirmed | clocks | skips-adoption | moves-without-hand-over)
+    unread-alone | unconfirmed | clocks | skips-adoption | moves-without-hand-over)
       runs=('--locks --seeds 3000') ;;
     shows-open-keys | forgets-before-images | keeps-undone-received | takes-nothing-back) runs=('--order --nodes 3 --seeds 1000') ;;
     serves-previous-epoch | skips-switch | answers-the-dead) runs=('--small-moves --seeds 4000') ;;
-    keeps-received-of-lost | ignores-watch | believes-old-hints | counts-blank-stand-ins | \
-      answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
+    keeps-received-of-lost | ignores-watch | answers-without-session | shows-drafts) runs=('--model --seeds 500') ;;
     nowait | forever | unread | grants-without-margin | \
       writes-at-any-owner | hides-by-own-clock) runs=('--exact --nodes 3 --seeds 1000') ;;
     merges-beside-log | sloppy-*) runs=('--exact --nodes 5 --seeds 500') ;;
-    skips-validation | orders-no-teams | overtakes-* | resends-behind-later | batch-overtakes | passes-flush)
+    skips-validation | orders-no-teams | overtakes-* | resends-behind-later | batch-overtakes)
       runs=('--pipelines --nodes 5 --seeds 1000') ;;
     runs-before-caught-up) runs=('--model --nodes 3 --seeds 500') ;;
     shows-one-filter | shares-array-positions) runs=('--regions --seeds 100') ;;
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
-    *-past-horizon | forwards-one-keys-session | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
+    *-past-horizon | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
     answers-dirty-reads | freezes-unsettled) runs=('--spanning --nodes 5 --seeds 200') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
@@ -84,7 +86,7 @@ look_for() {  # the same
     mixes-epochs | lets-twins-in) return 0 ;;
   esac
   if [[ -n $suite ]]; then
-    found=$("$tests/${program}_tests" --plant="$1" --gtest_filter="$suite.*" 2>&1 | grep -m1 '^\[  FAILED')
+    found=$("$tests/${program}_tests" --plant="$1" --gtest_filter="$suite*" 2>&1 | grep -m1 '^\[  FAILED')
   else
     found=$(look_in_seeds "$@")
   fi

@@ -214,6 +214,22 @@ TEST_F(TeamOfThree, HandsOverItsTermThoughItHasDecidedNothing) {
   EXPECT_GT(machines_[kB].store->promises().promised(Moving()), term);
 }
 
+TEST_F(TeamOfThree, AFollowerReadsOnlyOnceItHasTheEpochOfTheLogsSeal) {
+  const auto may_y_read_soon = [this] {
+    for (int i = 0; i < 25; ++i) {
+      if (TeamsOf(kY).MayRead(Moving(), now().monotonic_us)) return true;
+      Run(20'000);
+    }
+    return false;
+  };
+  ASSERT_TRUE(may_y_read_soon());
+  SetRing(State::kPrepare, {kA, kB, kX});
+  Run(kSecondUs);
+  EXPECT_FALSE(may_y_read_soon());
+  SetRing(State::kPrepare, {kY});
+  EXPECT_TRUE(may_y_read_soon());
+}
+
 // Y reads under a lease that only A has granted, and is then cut off.
 class LeaseOfCutOwner : public TeamOfThree {
  protected:
