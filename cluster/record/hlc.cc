@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "cluster/record/stamp.h"
+
 namespace cartwheel::cluster {
 
 Hlc HybridClock::Next(int64_t unix_ms) {
   const bool was_set_back = last_.unix_ms() > unix_ms + kMaxOffsetMs;
-  last_ = was_set_back ? Hlc::At(unix_ms) : std::max(Hlc{last_.bits + 1}, Hlc::At(unix_ms));
+  const Hlc next{(last_.bits / kStampMarks + 1) * kStampMarks};
+  last_ = was_set_back ? Hlc::At(unix_ms) : std::max(next, Hlc::At(unix_ms));
   return last_;
 }
 

@@ -224,10 +224,11 @@ void Router::Forward(cluster::NodeId coordinator, const Origin& origin, const Co
                      const cluster::SeenOfKeys* seen) {
   hops_.passed_on += options.is_at_gateway ? 1 : 0;
   const bool is_relayed = std::holds_alternative<ForRelay>(origin);
-  if (!is_relayed &&
-      MayHaveSecondAttempt(command, args, options.database, coordinator, node_, store_)) {
+  if (const auto stamp = is_relayed ? std::nullopt
+                                    : StampOfFirstAttempt(command, args, options.database,
+                                                          coordinator, node_, store_, now)) {
     CallOptions stamped = options;
-    stamped.stamp = store_.NextTime(now.unix_ms);
+    stamped.stamp = *stamp;
     return forwarder_.Forward(coordinator, origin, command, args, stamped, now.monotonic_us);
   }
   if (!command.HasTrait(kLongReply) || !(is_relayed || std::holds_alternative<ReplyPlace>(origin)))

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/record/retraction.h"
+#include "cluster/record/stamp.h"
 #include "server/peers/cluster_errors.h"
 #include "storage/mutation.h"
 
@@ -22,20 +23,39 @@ bool HasMissedWrite(const cluster::KeyRef& ref, cluster::Replica& store) {
   });
 }
 
+// The mark is the node's place among the partition's holders in all regions. That place can differ
+// from one epoch to the next, so each of the two has half of the marks.
+std::optional<uint64_t> MarkOf(cluster::NodeId self, const cluster::Ring& ring,
+                               cluster::Partition partition) {
+  constexpr uint64_t kMarksOfEpoch = cluster::kStampMarks / 2;
+  uint64_t place = 1;
+  for (const auto holders : {ring.HoldersOf(partition), ring.FarHoldersOf(partition)}) {
+    for (const cluster::NodeId holder : holders) place += holder < self ? 1 : 0;
+  }
+  if (place >= kMarksOfEpoch) return std::nullopt;
+  return ring.EpochOf(partition) % 2 * kMarksOfEpoch + place;
+}
+
 }  // namespace
 
-bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database database,
-                          cluster::NodeId coordinator, const cluster::Node& node,
-                          const cluster::Replica& store) {
+std::optional<cluster::Hlc> StampOfFirstAttempt(const Command& command, Args args,
+                                                cluster::Database database,
+                                                cluster::NodeId coordinator,
+                                                const cluster::Node& node, cluster::Replica& store,
+                                                cluster::Time now) {
   if (!command.HasTrait(kOverwrites) || OrderingOf(command, args) != Ordering::kLikeKey ||
       node.peers().latency().IsFar(coordinator) ||
       !node.peers().version().AllSpeak(cluster::kExactProtocol))
-    return false;
+    return std::nullopt;
+  const cluster::Partition first = cluster::PartitionOfKey(args[1]);
+  if (!store.Owns(first)) return std::nullopt;
   const size_t end = command.keys.last == 1 ? 2 : args.size();
-  for (size_t key = 1; key < end; key += 2) {
-    if (!store.Owns(cluster::KeyRef{database, args[key]})) return false;
+  for (size_t key = 3; key < end; key += 2) {
+    if (!store.Owns(cluster::KeyRef{database, args[key]})) return std::nullopt;
   }
-  return true;
+  return MarkOf(node.self(), node.ring(), first).transform([&](uint64_t mark) {
+    return cluster::StampAt(store.NextTime(now.unix_ms), mark);
+  });
 }
 
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Replica& store) {

@@ -12,17 +12,21 @@
 // of the key, which could have been the first attempt.
 #pragma once
 
+#include <optional>
+
 #include "cluster/coordinator/node.h"
 #include "server/calls/coordinated_call.h"
 
 namespace cartwheel::server {
 
-// Whether a command that is forwarded to `coordinator` may get a second attempt here. If so, this
-// node chooses the command's timestamp (CallOptions::stamp). This node must own all keys of the
-// command, because only an owner can tell whether a copy of the first attempt has arrived.
-bool MayHaveSecondAttempt(const Command& command, Args args, cluster::Database database,
-                          cluster::NodeId coordinator, const cluster::Node& node,
-                          const cluster::Replica& store);
+// Returns the CallOptions::stamp of a command that is forwarded to `coordinator`, or nullopt if it
+// may get no second attempt here. For that this node must own all keys of the command, because only
+// an owner can tell whether a copy of the first attempt has arrived.
+std::optional<cluster::Hlc> StampOfFirstAttempt(const Command& command, Args args,
+                                                cluster::Database database,
+                                                cluster::NodeId coordinator,
+                                                const cluster::Node& node, cluster::Replica& store,
+                                                cluster::Time now);
 
 // Call when this replica has merged all that the call has read. Ends the call, or makes it a SET
 // like any other and returns kStart.

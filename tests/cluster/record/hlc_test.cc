@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/record/stamp.h"
+
 namespace cartwheel::cluster::hlc_test {
 namespace {
 
@@ -26,7 +28,7 @@ TEST(Hlc, ItGrowsWithinAMillisecondAndWhenTheWallClockGoesBack) {
 
 TEST(Hlc, AFullMillisecondRunsIntoTheNext) {
   HybridClock clock;
-  for (int i = 0; i < 1 << Hlc::kLogicalBits; ++i) clock.Next(kNow);
+  for (uint64_t i = 0; i < (1U << Hlc::kLogicalBits) / kStampMarks; ++i) clock.Next(kNow);
   EXPECT_EQ(clock.last().unix_ms(), kNow);
   EXPECT_EQ(clock.Next(kNow), Hlc::At(kNow + 1));
 }

@@ -143,6 +143,18 @@ TEST_F(SecondAttempt, IsUncertainIfAnotherOwnerMayHaveReplacedTheFirstOne) {
   EXPECT_EQ(AfterHealing("GET k"), "(nil)");
 }
 
+// All clocks show the same time here.
+TEST_F(SecondAttempt, DoesNotTakeTheSetOfAnotherGatewayForTheFirstOne) {
+  nodes_.at(gateway_).Exchange("client", "SET k mine\r\n");
+  nodes_.at(gateway_).TakePeerOutput();
+  nodes_.at(other_).Exchange("rival", "SET k theirs\r\n");
+  Pass(other_, {coordinator_});
+  Pass(coordinator_, {other_, gateway_});
+  LoseCoordinator();
+  EXPECT_EQ(Replies(), "+OK\r\n");
+  EXPECT_EQ(AfterHealing("GET k"), "\"mine\"");
+}
+
 TEST_F(SecondAttempt, IsNotForOtherWrites) {
   RunHeardBy("INCR n\r\nSET j new GET", {});
   LoseCoordinator();
