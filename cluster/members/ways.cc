@@ -1,7 +1,9 @@
 #include "cluster/members/ways.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "cluster/base/levels.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -26,6 +28,14 @@ void Ways::FindFor(const Team& team, PartitionSet& without_way, int64_t now_us) 
   const bool lacks_room = has_majority && !choice.HearsMajority(chosen, team, true);
   const bool is_complete = has_majority && parts_.copies.IsCompleteIn(chosen, team.partitions);
   const NodeId detour = has_majority && chosen == self_ ? DetourOf(team) : kNoNode;
+  // When a cut heals, the first words of an owner are old: it says that it misses this node. So a
+  // node that hears a majority waits anew after each change, for the words that may follow.
+  const auto answers = [this](NodeId owner) {
+    return owner == self_ || parts_.peers.health().Answers(owner);
+  };
+  const bool waits_anew =
+      !has_majority && std::cmp_greater_equal(std::ranges::count_if(team.owners, answers),
+                                              MajorityOf(team.owners.size()));
   for (const Partition partition : ListOf(team.partitions)) {
     const bool is_direct = is_complete || (has_majority && HearsCompleteOwner(team, partition));
     without_way[partition] = !is_direct;
@@ -37,6 +47,7 @@ void Ways::FindFor(const Team& team, PartitionSet& without_way, int64_t now_us) 
       return !is_so ? 0 : before_us != 0 ? before_us : std::max<int64_t>(from_us, 1);
     };
     known.lost_us = since(!known.has_way || lacks_room, known.lost_us, since_us);
+    if (waits_anew && known.lost_us != 0) known.lost_us = std::max(known.lost_us, now_us);
     known.switched_us = since(parts_.ring.IsSwitched(partition), known.switched_us, now_us);
     are_all_direct_ &= known.via == kNoNode && known.lost_us == 0 && known.switched_us == 0;
   }

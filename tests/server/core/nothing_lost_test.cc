@@ -585,6 +585,32 @@ TEST_F(StandIns, AConnectionGoesOnOnceNoNodeHasItsWrite) {
   EXPECT_EQ(Run(4, "GET k"), "(nil)");
 }
 
+// ---- a cut heals
+
+class Healing : public Nodes {
+ protected:
+  Healing() : Nodes(3) {}
+};
+
+TEST_F(Healing, AWriteIsNotSloppyForWhatAnOwnerHasSaidDuringTheCut) {
+  cluster_.Mute(nodes_[1], nodes_[2]);
+  cluster_.Mute(nodes_[2], nodes_[1]);
+  CutOff(0);
+  Run(2, "INCR k", "other");  // finds that node 1 is silent
+  cluster_.Advance(5 * kSecond);
+  const CallCounts& counts = At(2).server().parts().cluster_calls->coordinator().counts();
+  const uint64_t sloppy = counts.sloppy_without_majority;
+  const cluster::NodeId returning = ClusterTester::IdOf(nodes_[1]);
+  const auto [first, last] = std::minmax(nodes_[0], nodes_[2]);
+  const cluster::Standing old{.sequence = 1000,
+                              .unreached = {ClusterTester::IdOf(first), ClusterTester::IdOf(last)},
+                              .is_exact = true,
+                              .without_way = {cluster::PartitionOfKey("k")}};
+  At(2).server().ReceiveFromPeer(returning, old, At(2).now());
+  At(2).Exchange("client", "INCR k\r\n");
+  EXPECT_EQ(counts.sloppy_without_majority, sloppy);
+}
+
 // ---- "nothing was done"
 
 class NothingWasDone : public Nodes {
