@@ -57,10 +57,10 @@ TEST_F(DynShowTest, KeyInfoShowsVersionsContextAndTimes) {
       KeyInfo("foo", "versions"),
       MatchesRegex(
           "1\\) \"[0-9a-f]{16}:1 written at 1700000000000\\.0, 3 bytes, expires never\"\n"
-          "2\\) \"[0-9a-f]{16}:2 written at 1700000000000\\.1, 4 bytes, expires in 60000 ms "
+          "2\\) \"[0-9a-f]{16}:2 written at 1700000000000\\.32, 4 bytes, expires in 60000 ms "
           "\\(at 1700000060000\\), shown\""));
   EXPECT_THAT(KeyInfo("foo", "context"), MatchesRegex("\"[0-9a-f]{16}:1-2\""));
-  EXPECT_EQ(KeyInfo("foo", "hlc"), "\"1700000000000.1\"");
+  EXPECT_EQ(KeyInfo("foo", "hlc"), "\"1700000000000.32\"");
   EXPECT_EQ(KeyInfo("foo", "expires"), "\"never\"");
   EXPECT_EQ(KeyInfo("foo", "counter"), "\"none\"");
   EXPECT_THAT(KeyInfo("foo", "record_bytes"), Not(HasSubstr("(integer) 0")));
