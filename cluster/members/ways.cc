@@ -28,8 +28,8 @@ void Ways::FindFor(const Team& team, PartitionSet& without_way, int64_t now_us) 
   const bool lacks_room = has_majority && !choice.HearsMajority(chosen, team, true);
   const bool is_complete = has_majority && parts_.copies.IsCompleteIn(chosen, team.partitions);
   const NodeId detour = has_majority && chosen == self_ ? DetourOf(team) : kNoNode;
-  // When a cut heals, the first words of an owner are old: it says that it misses this node. So a
-  // node that hears a majority waits anew after each change, for the words that may follow.
+  // When a cut heals, an owner's first Standing may date from the cut. So a node that hears a
+  // majority restarts its wait at each change, and the next Standing has time to arrive.
   const auto answers = [this](NodeId owner) {
     return owner == self_ || parts_.peers.health().Answers(owner);
   };
