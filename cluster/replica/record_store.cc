@@ -503,7 +503,7 @@ void RecordStore::EraseAll() {
 void RecordStore::StageCounts() {
   if (!counts_due_ && (!counts_touched_ || counts_ == committed_counts_)) return;
   EncodeCounts(counts_, bytes_);
-  engine_->Put(Keyspace::kMeta, kCountsKey, bytes_);
+  engine_->PutRemains(Keyspace::kMeta, kCountsKey, bytes_);
 }
 
 void RecordStore::Settle(bool committed) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "storage/log_batch.h"
 #include "tests/doubles/faulty_engine.h"
 
 namespace cartwheel::server {
@@ -20,6 +21,8 @@ class StagedEngine : public storage::FaultyEngine {
   std::optional<storage::Error> flush_fault;
   // A started flush ends at the next tick unless this says that it goes on.
   bool flushes_take_long = false;
+  // As the durable engine on a full disk, it takes only commits that free space.
+  bool is_disk_full = false;
 
   // What it was told.
   int ticks = 0;
@@ -28,6 +31,26 @@ class StagedEngine : public storage::FaultyEngine {
   int flushes_waited_for = 0;
   std::optional<storage::Settings> settings;
 
+  void Put(storage::Keyspace keyspace, std::string_view key, std::string_view value) override {
+    if (is_disk_full) on_full_disk_.Put(keyspace, key, "");
+    FaultyEngine::Put(keyspace, key, value);
+  }
+  void PutRemains(storage::Keyspace keyspace, std::string_view key,
+                  std::string_view value) override {
+    if (is_disk_full) on_full_disk_.Put(keyspace, key, "", /*remains=*/true);
+    FaultyEngine::Put(keyspace, key, value);
+  }
+  void Delete(storage::Keyspace keyspace, std::string_view key) override {
+    if (is_disk_full) on_full_disk_.Delete(keyspace, key);
+    FaultyEngine::Delete(keyspace, key);
+  }
+  storage::Result<void> Commit() override {
+    if (!on_full_disk_.empty() && !on_full_disk_.only_frees())
+      FailCommits(storage::Error::Kind::kNoSpace);
+    on_full_disk_.Clear();
+    return FaultyEngine::Commit();
+  }
+  bool HasRoom() override { return !is_disk_full && FaultyEngine::HasRoom(); }
   void Tick(int64_t unix_ms, int64_t /*monotonic_ms*/) override {
     ++ticks;
     if (state.last_flush_unix_ms == 0) state.last_flush_unix_ms = unix_ms;
@@ -56,6 +79,8 @@ class StagedEngine : public storage::FaultyEngine {
     state.changes_since_flush = 0;
     ++state.flushes;
   }
+
+  storage::LogBatch on_full_disk_;  // the turn's changes, without their values
 };
 
 }  // namespace cartwheel::server
