@@ -57,7 +57,7 @@ constexpr bool MayFollow(CallStage stage, CallStage next) {
     case kAwaitsReads: return is(kHasRead);
     case kHasRead:
       return has_lost_term || is(kParked, kAwaitsQuiet, kAwaitsBlock, kRead, kAwaitsCopy, kRun,
-                                 kBlockIsReady, kHasReply);
+                                 kIsRelayed, kBlockIsReady, kHasReply);
     case kAwaitsCopy: return is(kRead);
     case kRun:
       return has_lost_term ||

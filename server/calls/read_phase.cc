@@ -508,7 +508,7 @@ bool ReadPhase::MeetsOpenKey(const CoordinatedCall& call, cluster::Time now) {
 }
 
 // Merges the quorum's answers into this node's replica, on which the call is going to run. Returns
-// nullopt on success. If a merge is refused, fails the call and returns its next stage.
+// nullopt on success, or the call's next stage if a merge is refused.
 std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, cluster::Time now) {
   for (size_t i = 0; i < call.request.keys.size(); ++i) {
     const cluster::Container& merged = call.reads.MergedOf(i);
@@ -522,12 +522,26 @@ std::optional<CallStage> ReadPhase::TakeIntoReplica(CoordinatedCall& call, clust
     const auto applied = store_.merger().MergeCopy(
         call.request.keys[i], merged, cluster::DotsOfVersions(merged), now.unix_ms,
         store_.Owns(call.request.keys[i]) ? cluster::Cause::kRepair : cluster::Cause::kMove);
-    if (!applied) {
-      return call.Fail(std::string("CLUSTERDOWN this node cannot take what the others know: ")
-                           .append(cluster::Describe(applied.error())));
-    }
+    if (!applied) return WithoutMerge(call, applied.error());
   }
   return std::nullopt;
+}
+
+// A node with a full disk cannot store even a value that the call would delete. So a sloppy call
+// goes to the next owner, which may have the value already.
+CallStage ReadPhase::WithoutMerge(CoordinatedCall& call, cluster::Refusal refusal) {
+  if (refusal == cluster::Refusal::kFull && !call.under_term && !IsSecondAttempt(call) &&
+      call.options.relays < cluster::Forward::kMostRelays) {
+    std::vector<cluster::NodeId> owners = node_.routing().OwnersInOrder(call.request.keys[0]);
+    std::ranges::rotate(owners, std::ranges::find(owners, node_.self()));
+    for (const cluster::NodeId owner : owners) {
+      if (owner == node_.self() || !node_.routing().Serves(owner)) continue;
+      call.relay_to = owner;
+      return CallStage::kIsRelayed;
+    }
+  }
+  return call.Fail(std::string("CLUSTERDOWN this node cannot take what the others know: ")
+                       .append(cluster::Describe(refusal)));
 }
 
 }  // namespace cartwheel::server

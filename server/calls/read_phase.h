@@ -101,6 +101,7 @@ class ReadPhase {
   bool NeedsMerge(const CoordinatedCall& call, size_t key);
   bool MeetsOpenKey(const CoordinatedCall& call, cluster::Time now);
   std::optional<CallStage> TakeIntoReplica(CoordinatedCall& call, cluster::Time now);
+  CallStage WithoutMerge(CoordinatedCall& call, cluster::Refusal refusal);
   CallStage Answer(CoordinatedCall& call, cluster::Time now);
 
   cluster::Node& node_;
