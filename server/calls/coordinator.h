@@ -101,7 +101,8 @@ class Coordinator {
   }
   // Whether this replica has every acknowledged key, so that the block may list them.
   bool MayUseAll(CallId id) { return terms_.MayUseAll(calls_.at(id)); }
-  // Call when the block has run, with the keys that MayUse has allowed in `undeclared`. Writes the
+  // Call when the block has run. `undeclared` has the keys that it has used and its call does not
+  // name: those that MayUse has allowed, or that earlier steps of its branch have read. Writes the
   // `changes` to the replica. The client gets `reply` when the log entry with these changes
   // is chosen, and the owners that a write waits for have the changes.
   void EndBlock(CallId id, Reply reply, std::span<const KeyView::Changed> changes, Notices notices,

@@ -60,6 +60,11 @@ PendingWrites::Call* PendingWrites::On(const cluster::WriteDone& done) {
              call->has_one_key, call->result);
   }
   if (--call->waiting > 0) return nullptr;
+  if (!call->failure) {
+    for (const Read& read : call->reads)
+      NoteSeen({read.database, read.key}, read.seen, call->session, call->has_one_key,
+               call->result);
+  }
   calls_.End(*call);
   return call;
 }

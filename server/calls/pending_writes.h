@@ -2,14 +2,17 @@
 //
 // Such a call keeps its reply and, for each write, the write's request id, key and dots. When a
 // write is acknowledged, the client's SessionContext notes it as seen. The call ends when all its
-// writes have their outcome.
+// writes have their outcome. If all are acknowledged, the session also notes what the call has
+// read.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/base/open_entries.h"
 #include "cluster/coordinator/node.h"
@@ -29,6 +32,11 @@ class PendingWrites {
     WriteRanges dots{};
     cluster::Seen seen{};
   };
+  struct Read {
+    cluster::Database database = 0;
+    std::string key{};
+    cluster::Seen seen{};
+  };
   struct Call {
     cluster::RequestId id{};  // the id of the call's last write
     bool has_ended = false;
@@ -43,6 +51,7 @@ class PendingWrites {
     std::optional<cluster::WriteOutcome> failure{};
     CallResult result{};
     boost::container::small_vector<Write, 1> writes{};
+    std::vector<Read> reads{};  // of the keys that the call has not changed
   };
 
   // `ring` must outlive this object.

@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "server/calls/pending_writes.h"
 #include "server/execute/block.h"
 #include "storage/check.h"
 #include "storage/mutation.h"
@@ -22,16 +21,6 @@ constexpr int64_t kAskAgainAfterUs = 2'000;
 // comes straight from its gateway waits here instead, with the calls of its line behind it.
 bool MayBeRefused(const CoordinatedCall& call) {
   return !call.options.is_at_gateway && (call.options.is_relayed || !IsPlainWrite(call.ordering));
-}
-
-// Tells the client's session what this replica has of the call's keys, as a read of owners would.
-void NoteOwnRecords(CoordinatedCall& call, cluster::Replica& store, cluster::Time now) {
-  cluster::Loaded loaded;
-  for (const cluster::KeyRef& ref : call.request.keys) {
-    if (!store.Load(ref, now.unix_ms, loaded, cluster::Items::kMayStayPacked)) continue;
-    NoteSeen(ref, cluster::SeenOf(loaded.container()), call.options.session, call.has_one_key(),
-             call.result);
-  }
 }
 
 }  // namespace
@@ -261,9 +250,6 @@ CallStage TermPhase::OnHasTerm(CoordinatedCall& call, cluster::Time now) {
   }
   if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
   call.under_term->has_read = false;
-  // An owner that is away or behind may lack what the call sees, and be all that is left later.
-  if (call.access != Access::kBlindWrite && !node_.standings().has_nothing_to_say())
-    NoteOwnRecords(call, store_, now);
   return IsBlock(*call.command) ? CallStage::kBlockIsReady : CallStage::kRun;
 }
 

@@ -198,9 +198,7 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
                                               cluster::Time now, RequestIds& ids) {
   // A node with a full disk still accepts deletions, but only if the call makes no other change.
   const bool deletes = std::ranges::all_of(plan, [&call](const Planned& planned) {
-    return planned.changes.empty() ||
-           (planned.changes.size() == 1 &&
-            planned.changes[0].kind() == cluster::Change::Kind::kDelete) ||
+    return planned.changes.empty() || planned.deletes() ||
            (call.step != nullptr && cluster::IsBookkeeping(call.request.keys[planned.key].key));
   });
   // `dyn-read-only` is checked again here. The call may have begun before the option was set, or at
@@ -234,6 +232,15 @@ std::optional<Reply> WritePhase::BeginQuorums(const CoordinatedCall& call, const
   return std::nullopt;
 }
 
+WritePhase::KeyUses WritePhase::UsesOf(const CoordinatedCall& call, const Plan& plan) {
+  KeyUses uses(call.request.keys.size(), KeyUse::kReads);
+  for (const Planned& planned : plan) {
+    if (!planned.changes.empty())
+      uses[planned.key] = planned.deletes() ? KeyUse::kDeletes : KeyUse::kChanges;
+  }
+  return uses;
+}
+
 CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                               cluster::Decision decision, cluster::Time now) {
   storage::Check(ids.size() == plan.size(), "each planned write has begun");
@@ -244,8 +251,11 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
       .decision = decision};
   const cluster::Writes::Block block{.id = plan.size() > 1 ? call.id : 0,
                                      .writes_several = plan.size() > 1};
-  for (size_t key = 0; key < call.request.keys.size(); ++key) {
-    if (parts_.terms.IsLogged(call, key))
+  // A deletion covers all that it has seen. So the followers need no old record, for which their
+  // disks may have no room.
+  const KeyUses uses = UsesOf(call, plan);
+  for (size_t key = 0; key < uses.size(); ++key) {
+    if (uses[key] != KeyUse::kDeletes && parts_.terms.IsLogged(call, key))
       node_.teams().Share(call.PartitionOf(key), call.request.keys[key], now);
   }
   PendingWrites::Call* pending = nullptr;
@@ -288,8 +298,23 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
   }
   if (call.options.wants_version && call.under_term)
     call.result.reply.summary.version = VersionOf(call.request.keys, store_);
-  if (pending != nullptr) return AwaitWrites(call, *pending);
-  return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
+  if (pending == nullptr) return OnWritesDone(call, executor_.uncommitted() || node_.has_staged());
+  if (call.under_term) NoteReads(call, uses, *pending, now);
+  return AwaitWrites(call, *pending);
+}
+
+// A holder that is current reads no other owner. So only its own records can tell the client's
+// session on which writes the reply depends.
+void WritePhase::NoteReads(const CoordinatedCall& call, const KeyUses& uses,
+                           PendingWrites::Call& pending, cluster::Time now) {
+  for (size_t key = 0; key < uses.size(); ++key) {
+    const cluster::KeyRef& ref = call.request.keys[key];
+    if (uses[key] != KeyUse::kReads || cluster::IsBlockRecord(ref.key) ||
+        !store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
+      continue;
+    if (cluster::Seen seen = cluster::SeenOf(loaded_.container()); !seen.empty())
+      pending.reads.push_back({ref.database, std::string(ref.key), std::move(seen)});
+  }
 }
 
 CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending) {
@@ -313,11 +338,6 @@ void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
   const cluster::KeyRef& ref = call.request.keys[planned.key];
   if (planned.changes.empty()) {
     effect_ = {};
-    // The call may have skipped its read, so the client's session does not know yet which writes
-    // the reply depends on. The probe's effect names these writes for the session.
-    if (call.ordering != Ordering::kLinearizable &&
-        store_.Load(ref, options.now_ms, loaded_, cluster::Items::kMayStayPacked))
-      effect_.seen = cluster::SeenOf(loaded_.container());
     return;
   }
 

@@ -6,6 +6,7 @@
 
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 
@@ -67,10 +68,17 @@ class WritePhase {
     const cluster::Seen* seen = nullptr;  // the writes that an atomic block's changes replace
     bool is_loaded = false;               // a copy of Outcome::is_loaded (executor.h)
     bool is_expiry = false;               // the command does not change the key, but finds it due
+
+    bool deletes() const {
+      return changes.size() == 1 && changes[0].kind() == cluster::Change::Kind::kDelete;
+    }
   };
   using Plan = boost::container::small_vector<Planned, 2>;
   using RequestIds = boost::container::small_vector<cluster::RequestId, 2>;
+  enum class KeyUse : uint8_t { kReads, kChanges, kDeletes };
+  using KeyUses = boost::container::small_vector<KeyUse, 16>;  // one for each key of a call
 
+  static KeyUses UsesOf(const CoordinatedCall& call, const Plan& plan);
   bool IsLikeLocalRead(CoordinatedCall& call, const Outcome& outcome, cluster::Time now);
   bool ResetsCountSloppily(const CoordinatedCall& call, const Plan& plan) const;
   void AddExpiries(const CoordinatedCall& call, Plan& plan, cluster::Time now);
@@ -81,6 +89,8 @@ class WritePhase {
                                     cluster::Time now, RequestIds& ids);
   CallStage MakeAll(CoordinatedCall& call, const Plan& plan, const RequestIds& ids,
                     cluster::Decision decision, cluster::Time now);
+  void NoteReads(const CoordinatedCall& call, const KeyUses& uses, PendingWrites::Call& pending,
+                 cluster::Time now);
   void Make(CoordinatedCall& call, const Planned& planned, cluster::WriteOptions options);
   std::optional<cluster::Seen> SeenElsewhere(const CoordinatedCall& call, const Planned& planned);
   static CallStage AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pending);

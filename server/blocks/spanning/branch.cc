@@ -1,7 +1,9 @@
 #include "server/blocks/spanning/branch.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "cluster/record/string_bytes.h"
@@ -41,6 +43,18 @@ void Branch::Hold(std::span<const cluster::KeyRef> keys) {
     keys_.emplace_back(ref.database, ref.key);
     DeleteIn(flushed_, ref);
   }
+}
+
+std::vector<StoredKey> Branch::UnchangedKeys() const {
+  const std::vector<KeyView::Changed> changes = view_.changes();
+  if (changes.size() == keys_.size()) return {};
+  std::set<cluster::KeyRef, KeyBefore> changed;
+  for (const KeyView::Changed& each : changes) changed.insert(each.ref);
+  std::vector<StoredKey> unchanged;
+  std::ranges::copy_if(keys_, std::back_inserter(unchanged), [&](const StoredKey& key) {
+    return !cluster::IsBlockRecord(key.second) && !changed.contains(RefOf(key));
+  });
+  return unchanged;
 }
 
 // The sweep of a flush spares the keys that the branch holds, since the block may write them again.

@@ -35,6 +35,9 @@ class Branch {
   KeyIntents IntentsOfFlush(std::string_view outcome) const;
 
   const std::vector<StoredKey>& keys() const { return keys_; }
+  // Returns those of keys() that are a client's, and that the branch has only read. No action may
+  // follow.
+  std::vector<StoredKey> UnchangedKeys() const;
   cluster::DatabaseSet flushed() const { return flushed_; }
   bool has_changes() const { return view_.has_changes() || flushed_.any(); }
   KeyView& view() { return view_; }

@@ -224,6 +224,7 @@ void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
   storage::Check(!open.is_prepared, "a branch is prepared once");
   open.is_prepared = true;
   Branch& branch = *open.branch;
+  const std::vector<StoredKey> unchanged = branch.UnchangedKeys();
   Writes writes;
   if (IsPlanted(Mutation::kNoIntentForReadKey) && !branch.has_changes()) {
     Drop(step.step->branch);
@@ -231,7 +232,7 @@ void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
              kMostBranchBytes) {
     return coordinator_.AnswerBlock(step.id, ErrorReply(kBranchTooLarge));
   }
-  coordinator_.EndBlock(step.id, OkReply(), writes.all(), {}, {}, now);
+  coordinator_.EndBlock(step.id, OkReply(), writes.all(), {}, unchanged, now);
 }
 
 // A flush takes many steps, so it has intents at the anchor too.
@@ -241,8 +242,8 @@ void Branches::Commit(const Step& step, Branch& branch, cluster::Time now) {
     writes.Add(step.keys[0], Change::Put(outcome, cluster::kNoExpiry));
   writes.Add(*step.step, branch.IntentsOfFlush(step.keys[0].key));
   now.unix_ms = branch.began_ms();
-  coordinator_.EndBlock(step.id, OkReply(), writes.all(), std::move(branch.view().notices()), {},
-                        now);
+  coordinator_.EndBlock(step.id, OkReply(), writes.all(), std::move(branch.view().notices()),
+                        branch.UnchangedKeys(), now);
 }
 
 // An intent that is gone has been applied before. Without the branch, sloppy writes may have come

@@ -1,6 +1,7 @@
 // A node whose disk is full costs the clients of the others no more than one that is away, and its
 // own hardly more: they read here, and write through it.
 #include <string>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -17,6 +18,13 @@ void Fill(ClusterTester& cluster, size_t node) {
 }
 void MakeRoom(ClusterTester& cluster, size_t node) {
   cluster.at(node).engine().FailCommits(storage::Error::Kind::kNoSpace, 0);
+}
+
+// The node's next commit fails, and shows it that only deletions have room.
+void FailOnFullDisk(ClusterTester& cluster, size_t node) {
+  cluster.at(node).engine().is_disk_full = true;
+  cluster.at(node).engine().Put(storage::Keyspace::kData, "too much", "");
+  cluster.Settle();
 }
 
 std::string Stored(ClusterTester& cluster, size_t node, const std::string& key) {
@@ -47,6 +55,68 @@ TEST_P(FullDiskInCluster, ClientsOfAllNodesWriteAndReadOn) {
       ASSERT_EQ(cluster.Run(node, "MSET " + key + " a " + key + "b b"), "OK") << node;
     }
     EXPECT_LT(cluster.at(node).now().monotonic_us - began_us, 100'000) << node;
+  }
+}
+
+// The failed commit has a deletion too, so the counts of the records stay due after it.
+TEST_P(FullDiskInCluster, AFailedCommitLeavesNothingThatFailsTheNextOnes) {
+  ClusterTester cluster(GetParam());
+  ASSERT_EQ(cluster.Run(0, "SET k v"), "OK");
+  const size_t follower = cluster.NodesFor("k")[1];
+  ServerTester& node = cluster.at(follower);
+  const cluster::Change deletion = cluster::Change::Delete();
+  cluster::Loaded loaded;
+  cluster::Effect effect;
+  node.server().parts().replica.Write({0, "k"}, {&deletion, 1}, {.now_ms = node.now().unix_ms()},
+                                      loaded, effect);
+  FailOnFullDisk(cluster, follower);
+  cluster.Advance(1'000'000);
+  EXPECT_EQ(node.server().parts().telemetry.statistics().commit_failures, 1U);
+}
+
+TEST_P(FullDiskInCluster, AKeyIsDeletedThatAFullOwnerHasMissed) {
+  for (size_t first = 0; first < 3; ++first) {
+    ClusterTester cluster(GetParam());
+    const std::vector<size_t> nodes = cluster.NodesFor("k");
+    FailOnFullDisk(cluster, nodes[first]);
+    ASSERT_EQ(cluster.Run(0, "MSET {k}1 v {k}2 v"), "OK");
+    for (const size_t node : nodes) FailOnFullDisk(cluster, node);
+    cluster.Advance(1'000'000);
+    EXPECT_EQ(cluster.Run(nodes.back(), "newcomer", "DEL {k}1"), "(integer) 1") << first;
+    EXPECT_EQ(cluster.Run(0, "FLUSHALL"), "OK") << first;
+    EXPECT_EQ(cluster.Run(1, "EXISTS {k}1 {k}2"), "(integer) 0") << first;
+  }
+}
+
+TEST_P(FullDiskInCluster, ADecisionDeletesAKeyThatOnlyItsHolderHas) {
+  ClusterTester cluster(GetParam());
+  const std::vector<size_t> nodes = cluster.NodesFor("k");
+  cluster.CutOff(nodes[0]);
+  cluster.Advance(1'000'000);
+  ASSERT_EQ(cluster.Run(nodes[0], "DYN.QUORUM W 1 SET k v"), "OK");
+  for (size_t i = 1; i < nodes.size(); ++i) cluster.at(nodes[i]).engine().is_disk_full = true;
+  cluster.HealAll();
+  cluster.Advance(3'000'000);
+  EXPECT_EQ(cluster.Run(nodes[0], "GETDEL k"), "\"v\"");
+}
+
+// The disks fill after so many messages of a write, or of the flush itself.
+TEST_P(FullDiskInCluster, FlushAllWorksWheneverAllDisksFill) {
+  for (const std::string line : {"MSET k0 w k1 w k2 w", "FLUSHALL"}) {
+    for (const int hops : {1, 5, 9}) {
+      SCOPED_TRACE(line + " after " + std::to_string(hops));
+      ClusterTester cluster(GetParam());
+      ASSERT_EQ(cluster.Run(0, "MSET k0 v k1 v k2 v k3 v"), "OK");
+      cluster.at(0).Receive("other", line + "\r\n");
+      for (int i = 0; i < hops; ++i) cluster.Hop();
+      for (size_t node = 0; node < GetParam(); ++node)
+        cluster.at(node).engine().is_disk_full = true;
+      cluster.Advance(1'000'000);
+      for (size_t node = 0; node < GetParam(); ++node) cluster.Run(node, "SET k3 w");
+      cluster.Advance(3'000'000);
+      EXPECT_EQ(cluster.Run(1, "FLUSHALL"), "OK");
+      EXPECT_EQ(cluster.Run(2, "EXISTS k0 k1 k2 k3"), "(integer) 0");
+    }
   }
 }
 

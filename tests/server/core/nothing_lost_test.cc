@@ -557,23 +557,42 @@ TEST_F(StandIns, AConnectionRemembersWhatItHasWrittenToSeveralKeys) {
     EXPECT_THAT(Run(4, line), StartsWith("(error) CLUSTERDOWN")) << line;
 }
 
+const std::vector<std::string> kReadsAtHolder = {
+    "GET k",
+    "MGET {k}other k",
+    "SET k other NX GET",
+    "MGET elsewhere k",
+    "EVAL \"return redis.call('get', KEYS[1])\" 1 k",
+    "EVAL \"redis.call('set', KEYS[1], 1) return redis.call('get', KEYS[2])\" 2 {k}other k",
+    "EVAL \"return redis.call('mget', KEYS[1], KEYS[2])\" 2 elsewhere k",
+    "EVAL \"redis.call('set', KEYS[1], 1) return redis.call('get', KEYS[2])\" 2 elsewhere k"};
+
 TEST_F(StandIns, AConnectionRemembersWhatItHasReadAtTheHolder) {
-  const std::vector<std::string> lines = {
-      "GET k",
-      "MGET {k}other k",
-      "SET k other NX GET",
-      "MGET elsewhere k",
-      "EVAL \"return redis.call('get', KEYS[1])\" 1 k",
-      "EVAL \"return redis.call('mget', KEYS[1], KEYS[2])\" 2 elsewhere k"};
   Run(0, "SET k old");
   CutOff(2);
   Run(0, "SET k new");
-  for (const std::string& line : lines) {
+  for (const std::string& line : kReadsAtHolder) {
     cluster_.Advance(2 * kSecond);  // the holder gives its lease up
     EXPECT_THAT(Run(4, line, line), HasSubstr("new"));
   }
   LeaveOnlyOldCopy();
-  for (const std::string& line : lines)
+  for (const std::string& line : kReadsAtHolder)
+    EXPECT_THAT(Run(4, "GET k", line), StartsWith("(error) CLUSTERDOWN")) << line;
+}
+
+TEST_F(StandIns, AConnectionRemembersWhatAnOwnerHasMissedThatIsNotAway) {
+  Run(0, "SET k old");
+  At(2).engine().is_disk_full = true;
+  Run(0, "SET k new");
+  for (const std::string& line : kReadsAtHolder) {
+    cluster_.Advance(2 * kSecond);
+    EXPECT_THAT(Run(4, line, line), HasSubstr("new"));
+  }
+  ASSERT_TRUE(At(0).server().parts().member.node().standings().has_nothing_to_say());
+  CutOff(2);
+  At(2).engine().is_disk_full = false;
+  LeaveOnlyOldCopy();
+  for (const std::string& line : kReadsAtHolder)
     EXPECT_THAT(Run(4, "GET k", line), StartsWith("(error) CLUSTERDOWN")) << line;
 }
 
