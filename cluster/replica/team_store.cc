@@ -12,7 +12,7 @@ constexpr std::string_view kTeamPrefix = "team";
 constexpr uint8_t kTeamFormat = 1;
 // A longer text is stored in pieces. An entry stays open for two or three turns, and the head is
 // written in each turn, so a text in the head is written several times.
-constexpr size_t kMostBytesInHead = 2048;
+constexpr size_t kMostBytesInHead = 384;
 constexpr size_t kMostBytesInPiece = 64UL << 20;
 
 }  // namespace
