@@ -125,6 +125,17 @@ TEST_F(TeamOfThree, AnOwnerThatHasLostItsDiskGivesAFormerHolderNoLease) {
   EXPECT_TRUE(TeamsOf(kA).Holds(Moving(), term));
 }
 
+TEST_F(TeamOfThree, AnOwnerThatNoLongerWantsTheTermLeavesItToItsHolder) {
+  const Term term = TeamsOf(kA).TeamOf(Moving())->term();
+  ASSERT_NE(term, kNoTerm);
+  passes_over = [](const Message& message) { return std::holds_alternative<TeamTalk>(message); };
+  TeamsOf(kX).AwaitTerm(Moving(), now());
+  Run(160'000);
+  passes_over = [](const Message&) { return false; };
+  Run(kSecondUs);
+  EXPECT_EQ(TeamsOf(kA).TeamOf(Moving())->term(), term);
+}
+
 // The decisions of another region bring such terms.
 TEST_F(TeamOfThree, AHolderTakesANewTermForAnAwaitedPartitionThatHasALaterOne) {
   const Term later = TeamsOf(kA).TeamOf(Moving())->term() + 5;
