@@ -14,8 +14,16 @@ constexpr size_t kRecentEntries = 1 << 15;  // fits into the processor's cache
 void ChangeJournal::Note(std::string_view store_key) {
   if (!is_on()) return;
   const uint64_t hash = std::hash<std::string_view>()(store_key);
-  if (std::exchange(recent_[hash % kRecentEntries], hash) != hash)
-    Append(lists_[cluster::PartitionOf(cluster::SlotIn(store_key))], store_key);
+  const auto tag = static_cast<uint16_t>(hash >> 48 | 1);
+  const cluster::Partition partition = cluster::PartitionOf(cluster::SlotIn(store_key));
+  List& list = lists_[partition];
+  Recent& recent = recent_[hash % kRecentEntries];
+  if (recent.tag == tag && recent.partition == partition) {
+    const auto at = static_cast<uint32_t>(recent.offset - list.forgotten);
+    if (cluster::ByteReader(std::string_view(list.entries).substr(at)).Bytes() == store_key) return;
+  }
+  recent = {tag, partition, static_cast<uint32_t>(list.forgotten + list.entries.size())};
+  Append(list, store_key);
 }
 
 void ChangeJournal::NoteFlush(std::optional<cluster::Database> database) {
@@ -32,7 +40,7 @@ void ChangeJournal::Append(List& list, std::string_view entry) {
 
 ChangeJournal::Mark ChangeJournal::TakeMark() {
   lists_.resize(cluster::kPartitions);
-  recent_.assign(kRecentEntries, 0);
+  recent_.assign(kRecentEntries, {});
   Mark mark;
   for (const List& list : lists_) mark.push_back(list.forgotten + list.entries.size());
   return mark;

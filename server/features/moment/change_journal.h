@@ -38,12 +38,19 @@ class ChangeJournal {
     std::string entries;
   };
 
+  struct Recent {
+    uint16_t tag = 0;  // more bits of the hash; never 0 for an entry
+    cluster::Partition partition = 0;
+    uint32_t offset = 0;  // its lower bits, since a list is shorter than 4 GiB
+  };
+
   void Append(List& list, std::string_view entry);
 
   size_t most_bytes_;
   size_t bytes_ = 0;
   std::vector<List> lists_;
-  std::vector<uint64_t> recent_;  // hashes of entries since the last mark, which spare repetitions
+  // Where entries since the last mark are, by their hashes. That spares most repetitions.
+  std::vector<Recent> recent_;
 };
 
 }  // namespace cartwheel::server
