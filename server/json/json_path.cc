@@ -23,9 +23,11 @@ constexpr auto kEndsName = [] {
 // Each function returns false at the first byte that does not fit.
 class PathParser {
  public:
-  explicit PathParser(JsonPath& path) : path_(path), rest_(path.text) {}
+  PathParser(JsonPath& path, const JsonRules& rules)
+      : path_(path), rest_(path.text), is_of_valkey_(rules.is_of_valkey) {}
 
   bool Whole() {
+    if (rest_.empty()) return is_of_valkey_;
     if (!path_.is_legacy) rest_.remove_prefix(1);
     if (path_.is_legacy && rest_ == ".") return true;
     if (!rest_.empty() && !IsAtStep() && !Name(path_.steps)) return false;
@@ -64,7 +66,7 @@ class PathParser {
     while (IsAtStep()) {
       if (Take('.') && Take('.')) {
         steps.push_back({kDescendants});
-        if (rest_.empty()) break;
+        if (rest_.empty() && is_of_valkey_) break;
       }
       const size_t before = steps.size();
       if (Take('[') ? Selector(steps) && TakeWord("]") : Name(steps)) continue;
@@ -99,7 +101,7 @@ class PathParser {
     step.kind = kSlice;
     Integer(step.end);
     if (TakeWord(":")) Integer(step.stride);
-    return step.stride != 0;
+    return step.stride > 0 || (step.stride < 0 && is_of_valkey_);
   }
   bool Integer(int64_t& number) {
     SkipSpace();
@@ -188,6 +190,7 @@ class PathParser {
 
   JsonPath& path_;
   std::string_view rest_;
+  bool is_of_valkey_;
   int nesting_ = 0;
 };
 
@@ -197,7 +200,7 @@ JsonPath::JsonPath(std::string_view path, const JsonRules& rules)
     : text(path), is_legacy(IsLegacy(path, rules)) {
   if (path.size() > kMostBytes) {
     error = {"LIMIT", "the path is longer than " + std::to_string(kMostBytes) + " bytes"};
-  } else if (PathParser parser(*this); !parser.Whole()) {
+  } else if (PathParser parser(*this, rules); !parser.Whole()) {
     error = parser.Error();
   }
 }

@@ -28,9 +28,17 @@ TEST(JsonSearch, EachKindOfStepMatchesInTheOrderOfTheDocument) {
   EXPECT_EQ(found("$..z"), R"([[0,1,2,3,4],"é\n"])");
   EXPECT_EQ(found("z[-1,0,5,-6,0]"), "[4,0,0]");
   EXPECT_EQ(found("$.z[1:-1:2]"), "[1,3]");
-  EXPECT_EQ(found("$.z[3:1:-1]"), "[3,2]");
   EXPECT_EQ(found(R"($.*['it\'s', "\u0069t's"])"), "[7,7]");
   EXPECT_EQ(found("$.z[1"), "ERR syntax error at byte 6 of the path '$.z[1'");
+}
+
+TEST(JsonSearch, OnlyValkeyTakesAnEmptyPathALastDescentOrANegativeStep) {
+  for (const char* const path : {"", "$..", "..", "$[0]..", "$[3:1:-1]", "$[::-1]"})
+    EXPECT_THAT(Found("[0,1,2,3,4]", path), HasSubstr("ERR syntax error at byte")) << path;
+  const JsonRules valkey{.is_of_valkey = true};
+  EXPECT_EQ(Found("[0,1]", "", valkey), "[[0,1]]");
+  EXPECT_EQ(Found("[0,1]", "$..", valkey), "[[0,1]]");
+  EXPECT_EQ(Found("[0,1,2,3,4]", "$[3:1:-1]", valkey), "[3,2]");
 }
 
 TEST(JsonSearch, FiltersCompareValuesOfOneKind) {
