@@ -19,16 +19,26 @@ bool IsHuge(std::string_view text) {
   if (exponent.starts_with('+')) exponent.remove_prefix(1);
   const auto point = static_cast<int64_t>(std::min(digits.find('.'), digits.size()));
   const auto first = static_cast<int64_t>(digits.find_first_not_of("-0."));
-  const auto power = JsonIntegerIn(exponent);
+  const auto power = SignedJsonIntegerIn(exponent);
   return power ? *power > first - point : !exponent.starts_with('-');
+}
+
+template <typename Integer>
+std::optional<Integer> WholeTextAs(std::string_view text) {
+  Integer integer = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), integer);
+  return error == std::errc() && end == text.end() ? std::optional(integer) : std::nullopt;
 }
 
 }  // namespace
 
-std::optional<int64_t> JsonIntegerIn(std::string_view text) {
-  int64_t integer = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), integer);
-  return error == std::errc() && end == text.end() ? std::optional(integer) : std::nullopt;
+std::optional<JsonInteger> JsonIntegerIn(std::string_view text) {
+  if (text.starts_with('-')) return WholeTextAs<int64_t>(text);
+  return WholeTextAs<uint64_t>(text);
+}
+
+std::optional<int64_t> SignedJsonIntegerIn(std::string_view text) {
+  return WholeTextAs<int64_t>(text);
 }
 
 double JsonDoubleIn(std::string_view text) {
@@ -41,11 +51,8 @@ double JsonDoubleIn(std::string_view text) {
 // A long double holds each integer of 64 bits, also those without a sign.
 std::partial_ordering CompareJsonNumbers(std::string_view a, std::string_view b) {
   const auto exact = [](std::string_view text) -> long double {
-    if (const auto integer = JsonIntegerIn(text)) return static_cast<long double>(*integer);
-    uint64_t large = 0;
-    const auto [end, error] = std::from_chars(text.begin(), text.end(), large);
-    return error == std::errc() && end == text.end() ? static_cast<long double>(large)
-                                                     : JsonDoubleIn(text);
+    const auto integer = JsonIntegerIn(text);
+    return integer ? static_cast<long double>(*integer) : JsonDoubleIn(text);
   };
   return exact(a) <=> exact(b);
 }

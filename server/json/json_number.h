@@ -9,8 +9,13 @@
 
 namespace cartwheel::server {
 
-// Returns nullopt unless the text is an integer of 64 bits.
-std::optional<int64_t> JsonIntegerIn(std::string_view text);
+// It holds each integer of 64 bits, with a sign or without.
+__extension__ using JsonInteger = __int128;
+
+// Returns nullopt unless the text is an integer from -2^63 to 2^64 - 1.
+std::optional<JsonInteger> JsonIntegerIn(std::string_view text);
+// The same up to 2^63 - 1, as for the integers of RESP.
+std::optional<int64_t> SignedJsonIntegerIn(std::string_view text);
 // Returns an infinity if the number is too large, and 0 if it is too small.
 double JsonDoubleIn(std::string_view text);
 std::partial_ordering CompareJsonNumbers(std::string_view a, std::string_view b);

@@ -45,7 +45,7 @@ void ReplyLeafAsResp(JsonCall& call, const JsonNode& node) {
   if (node.kind() == JsonKind::kBoolean)
     return call.reply.SimpleString(node.text == "true" ? "true" : "false");
   if (node.kind() == JsonKind::kString) return call.reply.Bulk(node.string());
-  if (const auto integer = JsonIntegerIn(node.text)) return call.reply.Integer(*integer);
+  if (const auto integer = SignedJsonIntegerIn(node.text)) return call.reply.Integer(*integer);
   call.is_resp3() ? call.reply.Double(JsonDoubleIn(node.text)) : call.reply.Bulk(node.text);
 }
 

@@ -3,6 +3,8 @@
 #include <cmath>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "server/json/json_printer.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/json_call.h"
@@ -11,13 +13,15 @@
 namespace cartwheel::server {
 namespace {
 
+// As in Redis, a result beyond 2^63 - 1 overflows unless an operand is that large already.
 std::string Calculate(JsonCall& call, std::string_view a, std::string_view b, bool multiplies) {
   const auto left = JsonIntegerIn(a);
   if (const auto right = JsonIntegerIn(b); left && right) {
-    int64_t result = 0;
-    if (!(multiplies ? __builtin_mul_overflow(*left, *right, &result)
-                     : __builtin_add_overflow(*left, *right, &result)))
-      return std::to_string(result);
+    const JsonInteger most = std::max(*left, *right) > INT64_MAX ? UINT64_MAX : INT64_MAX;
+    JsonInteger result = *left + *right;
+    if (!(multiplies && __builtin_mul_overflow(*left, *right, &result)) && result >= INT64_MIN &&
+        result <= most)
+      return fmt::format("{}", result);
     if (!call.is_of_valkey()) call.Fail("OVERFLOW", "numeric overflow");
   }
   call.document.Spend(b.size() / 32);
@@ -53,7 +57,7 @@ void ChangeNumbers(JsonCall& call, bool multiplies) {
         is_number ? Calculate(call, matches[i].text, operand, multiplies) : "null";
     if (is_number) call.editor().ReplaceWithLeaf(matches[i], result);
     if (call.is_resp3()) {
-      const auto integer = JsonIntegerIn(result);
+      const auto integer = SignedJsonIntegerIn(result);
       integer     ? call.reply.Integer(*integer)
       : is_number ? call.reply.Double(JsonDoubleIn(result))
                   : call.reply.Null();
