@@ -42,13 +42,12 @@ void JsonEditor::ReplaceWithLeaf(const JsonNode& node, std::string_view text) {
   Put(node.name, node.ordinal, text);
 }
 
-void JsonEditor::Add(const JsonNode& object, std::string_view name, const JsonTree& tree,
-                     Purpose purpose) {
+void JsonEditor::AddMember(const JsonNode& object, std::string_view name, const JsonTree& tree) {
   if (emptied_.contains(object.id())) return;
   const auto [anchor, is_first] = anchors_.try_emplace(object.id(), 0, object.name);
   uint64_t& next = anchor->second.first;
   if (is_first) next = document_.AnchorOf(object.id()).value_or(JsonNode()).ordinal;
-  Write(JsonName::OfMember(object.id(), name).get(), next++, tree, object.depth + 1, purpose);
+  Write(JsonName::OfMember(object.id(), name).get(), next++, tree, object.depth + 1, Purpose::kSet);
 }
 
 void JsonEditor::Insert(const JsonNode& array, uint64_t index, std::span<const JsonTree> trees) {
@@ -65,18 +64,18 @@ void JsonEditor::Insert(const JsonNode& array, uint64_t index, std::span<const J
 
 void JsonEditor::Merge(const JsonNode& node, const JsonTree& patch) {
   const auto without_nulls = [](const JsonTree& tree) {
-    JsonTree copy(tree, boost::json::storage_ptr());
-    DropNullMembers(copy);
-    return copy;
+    JsonTree merged;
+    MergeIntoTree(merged, tree);
+    return merged;
   };
   if (!document_.ok()) return;
-  if (TextOfTree(patch) == "null" && node.depth > 0) return void(Remove(node));
   if (!patch.is_object() || !node.is_object()) return Replace(node, without_nulls(patch));
   for (const auto& member : patch.get_object()) {
+    const bool removes = TextOfTree(member.value()) == "null";
     if (const auto old = document_.Member(node, member.key())) {
-      Merge(*old, member.value());
-    } else if (TextOfTree(member.value()) != "null") {
-      Add(node, member.key(), without_nulls(member.value()), Purpose::kMerge);
+      removes ? void(Remove(*old)) : Merge(*old, member.value());
+    } else if (!removes) {
+      AddMember(node, member.key(), without_nulls(member.value()));
     }
   }
 }
@@ -118,7 +117,7 @@ void JsonEditor::Write(std::string_view name, uint64_t ordinal, const JsonTree& 
   if (!document_.ok()) return;
   if (tree.is_string()) return Put(name, ordinal, TextOfTree(tree));
   const bool has_path = tree.is_object() && purpose != Purpose::kElement;
-  const JsonId id = has_path ? IdForObject(name, purpose) : DrawId(tree.is_array());
+  const JsonId id = has_path ? IdForObject(name) : DrawId(tree.is_array());
   const JsonName anchor(id);
   Put(name, ordinal, std::string(TextOfTree(tree)).append(anchor.get()));
   uint64_t members = 0;
@@ -134,16 +133,15 @@ void JsonEditor::Write(std::string_view name, uint64_t ordinal, const JsonTree& 
   Put(anchor.get(), members, has_path ? name : "");
 }
 
-// Members may be there before their object: its page is still on the way, or another node has
-// removed it meanwhile.
-JsonId JsonEditor::IdForObject(std::string_view name, Purpose purpose) {
+// Members may be left of an earlier object at this path, which another node has removed while they
+// were written. The new object must not show them.
+JsonId JsonEditor::IdForObject(std::string_view name) {
   if (name.empty()) return kIdOfRootObject;
   const JsonId id = JsonIdFrom(storage::ChecksumOf(name, 0), /*is_array=*/false);
   const auto anchor = document_.AnchorOf(id);
   if (id == kIdOfRootObject || (anchor && anchor->text != name) || !taken_.insert(id).second)
     return DrawId(/*is_array=*/false);
-  if (purpose == Purpose::kSet && document_.HasId(id))
-    RemoveChildren({.text = std::string("{").append(JsonName(id).get())});
+  if (document_.HasId(id)) RemoveChildren({.text = std::string("{").append(JsonName(id).get())});
   return id;
 }
 

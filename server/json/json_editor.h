@@ -28,12 +28,10 @@ class JsonEditor {
   void Replace(const JsonNode& node, const JsonTree& tree);
   void ReplaceWithLeaf(const JsonNode& node, std::string_view text);
   // The object has no such member yet.
-  void AddMember(const JsonNode& object, std::string_view name, const JsonTree& tree) {
-    Add(object, name, tree, Purpose::kSet);
-  }
+  void AddMember(const JsonNode& object, std::string_view name, const JsonTree& tree);
   // `index` is at most the array's size.
   void Insert(const JsonNode& array, uint64_t index, std::span<const JsonTree> trees);
-  // As RFC 7386 says.
+  // As RFC 7386 says: only a member of the patch removes by its null.
   void Merge(const JsonNode& node, const JsonTree& patch);
   // Returns false if the value was gone already.
   bool Remove(const JsonNode& node);
@@ -49,7 +47,7 @@ class JsonEditor {
 
  private:
   // Why a value is written. A new element holds nothing that another node could create too.
-  enum class Purpose : uint8_t { kSet, kMerge, kElement };
+  enum class Purpose : uint8_t { kSet, kElement };
   struct Edit {
     size_t at;  // in `bytes_`: the name, and then the value
     size_t name_bytes;
@@ -58,8 +56,7 @@ class JsonEditor {
 
   void Write(std::string_view name, uint64_t ordinal, const JsonTree& tree, int depth,
              Purpose purpose);
-  void Add(const JsonNode& object, std::string_view name, const JsonTree& tree, Purpose purpose);
-  JsonId IdForObject(std::string_view name, Purpose purpose);
+  JsonId IdForObject(std::string_view name);
   JsonId DrawId(bool is_array);
   void Put(std::string_view name, uint64_t ordinal, std::string_view text);
   void Drop(std::string_view name);

@@ -122,14 +122,22 @@ std::string_view TextOfTree(const JsonTree& tree) {
   return tree.is_object() ? "{" : "[";
 }
 
-void DropNullMembers(JsonTree& tree) {
-  if (!tree.is_object()) return;
-  boost::json::object kept(tree.storage());
-  for (auto& member : tree.get_object()) {
-    DropNullMembers(member.value());
-    if (TextOfTree(member.value()) != "null") kept.emplace(member.key(), std::move(member.value()));
+// The object is built anew, since each erasure that keeps the order would move all later members.
+void MergeIntoTree(JsonTree& tree, const JsonTree& patch) {
+  if (!patch.is_object()) return void(tree = patch);
+  const boost::json::object& changes = patch.get_object();
+  boost::json::object merged(tree.storage());
+  if (auto* const old = tree.if_object()) {
+    for (auto& member : *old) {
+      const JsonTree* const change = changes.if_contains(member.key());
+      if (change == nullptr || TextOfTree(*change) != "null")
+        merged.emplace(member.key(), std::move(member.value()));
+    }
   }
-  tree = std::move(kept);
+  for (const auto& change : changes) {
+    if (TextOfTree(change.value()) != "null") MergeIntoTree(merged[change.key()], change.value());
+  }
+  tree = std::move(merged);
 }
 
 bool RoundArrays(JsonTree& tree, FloatFormat format) {

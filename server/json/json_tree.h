@@ -18,8 +18,8 @@ std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const Js
 
 // Returns the text of a leaf, or "{" or "[".
 std::string_view TextOfTree(const JsonTree& tree);
-// Removes the members that are null, also from the objects of other members (RFC 7386).
-void DropNullMembers(JsonTree& tree);
+// Applies a patch of RFC 7386.
+void MergeIntoTree(JsonTree& tree, const JsonTree& patch);
 // Rounds the arrays that have only numbers. Returns false if a number is too large.
 bool RoundArrays(JsonTree& tree, FloatFormat format);
 

@@ -36,18 +36,19 @@ bool AddMissing(JsonCall& call, const JsonPath& path, bool has_matches, const Js
   return has_added;
 }
 
-// Valkey sets one match after the other. So a match within another one is set too, if the new value
-// has its place.
+// Changes one match after the other, as JSON.MERGE does, and Valkey's JSON.SET. So a match within
+// another one is changed too, if the new value has its place.
 class NestedMatches {
  public:
-  NestedMatches(JsonDocument& document, const JsonNodes& matches, const JsonTree& value)
-      : document_(document), value_(value) {
+  NestedMatches(JsonDocument& document, const JsonNodes& matches, const JsonTree& value,
+                bool merges)
+      : document_(document), value_(value), merges_(merges) {
     for (const JsonNode& match : matches) names_.insert(match.name);
   }
 
   // `place` is where `old` is in the new value.
   void SetWithin(const JsonNode& old, JsonTree& place) {
-    if (names_.contains(old.name)) place = value_;
+    if (names_.contains(old.name)) merges_ ? MergeIntoTree(place, value_) : void(place = value_);
     if (auto* const array = place.if_array()) {
       int64_t index = 0;
       for (JsonTree& element : *array) Visit(document_.Element(old, index++), element);
@@ -59,6 +60,24 @@ class NestedMatches {
     }
   }
 
+  // Copies the old value to `place`. Returns whether there is a match within it.
+  bool Copy(const JsonNode& old, JsonTree& place) {
+    if (!old.has_id()) {
+      place = old.text;
+      return false;
+    }
+    old.is_array() ? void(place.emplace_array()) : void(place.emplace_object());
+    JsonNodes children;
+    document_.Children(old, children);
+    bool has_match = false;
+    for (const JsonNode& child : children) {
+      JsonTree& inner = old.is_array() ? place.get_array().emplace_back(nullptr)
+                                       : place.get_object()[child.member()];
+      has_match |= Copy(child, inner) || names_.contains(child.name);
+    }
+    return has_match;
+  }
+
  private:
   // It also walks what has no old value, so that each copy counts as work.
   void Visit(const std::optional<JsonNode>& old, JsonTree& place) {
@@ -68,14 +87,20 @@ class NestedMatches {
 
   JsonDocument& document_;
   const JsonTree& value_;
+  bool merges_;
   std::set<std::string_view> names_;
 };
 
-void ReplaceInTurn(JsonCall& call, const JsonNodes& matches, const JsonTree& tree) {
-  NestedMatches nested(call.document, matches, tree);
+// A merge without a match within it changes only the members of its patch.
+void ChangeInTurn(JsonCall& call, const JsonNodes& matches, const JsonTree& tree, bool merges) {
+  NestedMatches nested(call.document, matches, tree, merges);
   for (const JsonNode& node : matches) {
     if (!call.ok() || call.editor().IsGone(node)) continue;
     JsonTree value;
+    if (merges && !nested.Copy(node, value)) {
+      call.editor().Merge(node, tree);
+      continue;
+    }
     nested.SetWithin(node, value);
     call.editor().Replace(node, value);
   }
@@ -95,14 +120,14 @@ bool SetAtPath(JsonCall& call, bool exists, const JsonPath& path, const JsonTree
   JsonNodes matches = call.search.Find(path);
   if (!(matches.empty() ? setting.may_add : setting.may_replace)) return false;
   DropRepeats(matches);
-  if (setting.merges) {
+  if (matches.size() > 1 && path.has_descent() && (setting.merges || call.is_of_valkey())) {
+    ChangeInTurn(call, matches, tree, setting.merges);
+  } else if (setting.merges) {
     for (const JsonNode& node : matches) call.editor().Merge(node, tree);
-  } else if (call.is_of_valkey() && path.has_descent()) {
-    ReplaceInTurn(call, matches, tree);
   } else {
     for (const JsonNode& node : matches) call.editor().Replace(node, tree);
   }
-  if (path.is_root() || (setting.merges && TextOfTree(tree) == "null")) return true;
+  if (path.is_root()) return true;
   if ((setting.may_add && AddMissing(call, path, !matches.empty(), tree)) || !matches.empty())
     return true;
   if (call.is_of_valkey() && path.is_legacy) call.document.Fail(call.search.Miss(path));

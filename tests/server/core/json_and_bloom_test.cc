@@ -37,6 +37,35 @@ TEST_F(JsonAndBloom, ACommandThatPassesALimitChangesNothing) {
   EXPECT_EQ(Text("JSON.GET j"), "[[],[[]]]");
 }
 
+TEST_F(JsonAndBloom, APathThatNamesNothingDestroysNothing) {
+  Say("JSON.SET j $ [1,[2]]");
+  for (const std::string path : {"''", "$.."}) {
+    for (const std::string command : {"JSON.DEL j ", "JSON.FORGET j ", "JSON.CLEAR j "})
+      EXPECT_THAT(Text(command + path), HasSubstr("syntax error")) << command << path;
+    for (const std::string command : {"JSON.SET j ", "JSON.MSET j ", "JSON.MERGE j "})
+      EXPECT_THAT(Text(command + path + " 7"), HasSubstr("syntax error")) << command << path;
+  }
+  EXPECT_EQ(Text("JSON.GET j"), "[1,[2]]");
+}
+
+TEST_F(JsonAndBloom, AMergeBringsNoMatchBackThatAnOuterOneHasRemoved) {
+  Say(R"(JSON.SET j $ '{"a":{"a":1,"b":2}}')");
+  Say(R"(JSON.MERGE j $..a '{"a":null}')");
+  EXPECT_EQ(Text("JSON.GET j"), R"({"a":{"b":2}})");
+}
+
+TEST_F(JsonAndBloom, IntegersOf64BitsWithoutASignAreExact) {
+  Say("JSON.SET j $ [9223372036854775807,9223372036854775809,18446744073709551615]");
+  EXPECT_EQ(Text("JSON.TYPE j [2]"), "integer");
+  EXPECT_EQ(Text("JSON.NUMINCRBY j [1] 1"), "9223372036854775810");
+  EXPECT_EQ(Text("JSON.NUMINCRBY j [1] -9223372036854775808"), "2");
+  EXPECT_EQ(Text("JSON.NUMINCRBY j [1] 18446744073709551613"), "18446744073709551615");
+  for (const char* const line :
+       {"JSON.NUMINCRBY j [0] 1", "JSON.NUMINCRBY j [2] 1", "JSON.NUMMULTBY j [2] -1",
+        "JSON.NUMMULTBY j [2] 18446744073709551615"})
+    EXPECT_EQ(Text(line), "ERR numeric overflow") << line;
+}
+
 TEST_F(JsonAndBloom, OnlyValkeySetsAMatchWithinAnotherOne) {
   const auto set = [this] {
     Say("JSON.SET j $ [[0]]");
@@ -149,6 +178,12 @@ TEST_P(JsonAndBloomInACut, AChangeWithinARemovedObjectStaysGone) {
   EXPECT_EQ(Say(1, "JSON.GET j $.o"), R"("[]")");
   Say(1, "JSON.SET j $.o {}");
   EXPECT_EQ(Say(1, "JSON.GET j .o"), R"("{}")");
+}
+
+TEST_P(JsonAndBloomInACut, AnObjectThatAMergeMakesAnewHasOnlyTheMembersOfItsPatch) {
+  Race({"JSON.DEL j $.o"}, {"JSON.SET j $.o.late 1"});
+  Say(1, R"(JSON.MERGE j $ '{"o":{"new":2}}')");
+  EXPECT_EQ(cluster_.Ask(1, "client", "JSON.GET j .o").text, R"({"new":2})");
 }
 
 TEST_P(JsonAndBloomInACut, AListOrAStreamHidesADocument) {
