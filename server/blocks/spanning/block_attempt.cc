@@ -215,7 +215,7 @@ std::vector<StoredKey> BlockAttempt::keys() const {
 void BlockAttempt::Beat() {
   if (++beats_ % 2 != 0) return;
   for (size_t part = 0; part < parts_.size(); ++part) {
-    if (!parts_[part].may_have_intents)
+    if (!parts_[part].may_have_intents && !parts_[part].keys.empty())
       calls_.Tell(StepOf(StepKind::kRenew, part), options_.levels);
   }
 }
@@ -346,6 +346,8 @@ void BlockAttempt::Abort() {
   storage::Check(failure_ && failure_->summary.status != Status::kUncertain,
                  "a block that may have committed is not aborted");
   for (size_t part = 0; part < parts_.size(); ++part) {
+    // The block may have failed between finding a team and its first step there.
+    if (parts_[part].keys.empty()) continue;
     const std::vector<BlockStep> steps = parts_[part].may_have_intents
                                              ? ForIntents(StepKind::kErase, part)
                                              : std::vector{StepOf(StepKind::kErase, part)};

@@ -507,6 +507,16 @@ TEST_F(Spanning, AListingAndAFlushFailWhileATeamHasNoMajority) {
     EXPECT_THAT(Run(line), StartsWith("(error)")) << line;
 }
 
+// The block fails when it has found its teams, and has sent them nothing yet.
+TEST_F(Spanning, ATransactionWithAFlushIsRefusedWhileAMemberHasThePreviousRelease) {
+  Run("MSET A 1 B 2");
+  nodes_.at(gateway_).server().parts().member.node().peers().version().Learn(
+      ClusterTester::IdOf(OfB()), cluster::kOldestProtocol);
+  for (const char* const line : {"MULTI", "FLUSHDB", "SET A 3"}) Run(line);
+  EXPECT_THAT(Run("EXEC"), StartsWith("(error) TRYAGAIN a transaction can flush"));
+  EXPECT_EQ(Run("MGET A B"), "1) \"1\"\n2) \"2\"");
+}
+
 TEST_F(Spanning, AListingStopsOnlyWritesThatMatchAndOnlyWhileItsGatewayLives) {
   Send(gateway_, "lister", R"~(EVAL "return redis.call('keys', 'b*')" 0)~");
   HopUntil([&] { return HoldsAt(OfB()).size() > 0; });
