@@ -316,6 +316,9 @@ class World {
     }
     clients_.Pass(kSecondUs);
     CutOff({reader});
+    // The cut is short, but both links are closed. They may be dialled again too late.
+    clients_.lot(reader).sloppy_from_us = cluster_.now_us() + kLongestShortCutUs;
+    clients_.lot(reader).sloppy_until_us = cluster_.now_us() + kLinksAreBackUs;
     random_.Percent(50) ? cluster_.Kill(restarted) : cluster_.Stop(restarted);
     clients_.Pass(20'000);
     cluster_.Start(restarted);
