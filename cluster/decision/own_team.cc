@@ -523,10 +523,11 @@ void OwnTeam::Follow(Time now) {
     if (now_us < take_back_us_) return WakeAt(take_back_us_);
     replica_.TakeBack();
   }
-  // A sounding that is no longer wanted would depose the chosen owner, and end its script. A call
-  // that waits here may have been kept from asking again by a long turn.
+  // If the chosen owner has the term by now, this node's sounding would depose it and end its
+  // script. A call that waits here may have been kept from asking again by a long turn.
   if (election_.is_under_way() && !replica_.log().is_candidate() &&
-      now_us >= awaited_until_us_ + context_.options.patience_us() && !IsChosenToCoordinate())
+      now_us >= awaited_until_us_ + context_.options.patience_us() && holder_ != kNoNode &&
+      holder_ == context_.choice.Of(duties_.team))
     election_.GiveUp(now_us);
   const auto advance = [&] {
     if (election_.is_under_way()) election_.Advance({replica_.log(), others_, OwnAnswer(0)}, now);
