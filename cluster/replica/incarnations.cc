@@ -101,8 +101,8 @@ void Incarnations::Rebuild(Partition partition) {
 bool Incarnations::Stage() {
   const bool marks_run = runs_.Stage();
   if (ownership_due_)
-    records_.engine().PutRemains(storage::Keyspace::kMeta, kOwnershipKey,
-                                 EncodeOwnership(records_.ownership()));
+    records_.engine().Put(storage::Keyspace::kMeta, kOwnershipKey,
+                          EncodeOwnership(records_.ownership()));
   return marks_run;
 }
 

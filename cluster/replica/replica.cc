@@ -311,8 +311,6 @@ KeyPage Replica::List(Database database, ScanPlace from, ScanPlace until, size_t
 
 // ---- the commit
 
-// What is staged here stays due after a failed commit. So it is stored on a full disk too
-// (PutRemains), or each later commit would fail, and with it each answer to a peer.
 storage::Result<Replica::Committed> Replica::Commit() {
   foreign_->BeforeCommit();
   pages_->Stage();

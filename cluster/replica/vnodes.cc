@@ -396,7 +396,7 @@ void Vnodes::Stage() {
   if (losses_ != stored_losses_) {
     scratch_.clear();
     ByteWriter(scratch_).U64(losses_);
-    engine_->PutRemains(Keyspace::kMeta, kLossesKey, scratch_);
+    engine_->Put(Keyspace::kMeta, kLossesKey, scratch_);
   }
   for (const Received& each : received_) Note(each.partition, each.dot, 0);
   // These notes follow the turn's writes, since Replay takes a vnode's state from its last own
@@ -412,7 +412,7 @@ void Vnodes::Stage() {
   char checksum[kChecksumBytes];
   StoreLittle<kChecksumBytes>(RecordChecksum(key, entry_), checksum);
   entry_.append(checksum, kChecksumBytes);
-  engine_->PutRemains(Keyspace::kMeta, key, entry_);
+  engine_->Put(Keyspace::kMeta, key, entry_);
 }
 
 void Vnodes::StageOnlyBehind(Partition partition) {
@@ -420,7 +420,7 @@ void Vnodes::StageOnlyBehind(Partition partition) {
   if (!only_behind_[partition]) return engine_->Delete(Keyspace::kMeta, key);
   scratch_.clear();
   ByteWriter(scratch_).Name(At(partition).vnode.actor);
-  engine_->PutRemains(Keyspace::kMeta, key, scratch_);
+  engine_->Put(Keyspace::kMeta, key, scratch_);
 }
 
 void Vnodes::StageActors() {
@@ -428,7 +428,7 @@ void Vnodes::StageActors() {
     const Held& held = At(partition);
     const std::string key = KeyOf(kActorsPrefix, partition);
     EncodeActors(key, held.vnode.actors, scratch_);
-    engine_->PutRemains(Keyspace::kMeta, key, scratch_);
+    engine_->Put(Keyspace::kMeta, key, scratch_);
   }
 }
 
@@ -441,7 +441,7 @@ void Vnodes::StageVnodes() {
     if (held_[partition] == nullptr || held_[partition]->period + 1 < period_) continue;
     const std::string key = KeyOf(kVnodePrefix, partition);
     EncodeVnode(key, Of(partition), scratch_);
-    engine_->PutRemains(Keyspace::kMeta, key, scratch_);
+    engine_->Put(Keyspace::kMeta, key, scratch_);
   }
   engine_->DeleteRange(Keyspace::kMeta, kDotsPrefix, kDotsEnd);
 }
