@@ -98,11 +98,13 @@ void Incarnations::Rebuild(Partition partition) {
   records_.NoteEarlierRecords(partition);
 }
 
+// The ownership and the runs stay due until they are stored. So a full disk has to take them, or
+// every turn fails.
 bool Incarnations::Stage() {
   const bool marks_run = runs_.Stage();
   if (ownership_due_)
-    records_.engine().Put(storage::Keyspace::kMeta, kOwnershipKey,
-                          EncodeOwnership(records_.ownership()));
+    records_.engine().PutRemains(storage::Keyspace::kMeta, kOwnershipKey,
+                                 EncodeOwnership(records_.ownership()));
   return marks_run;
 }
 

@@ -500,14 +500,13 @@ void RecordStore::EraseAll() {
 
 // ---- the commit
 
-// New actors and other bookkeeping stay due after a failed commit. A full disk refuses them by
-// themselves, and each failed commit drops a member's answers to its peers. So a member's next
-// commit has the counts as remains, with which the rest is stored too.
+// Counts that are due stay so until they are stored. So a full disk has to take them, or every turn
+// fails.
 void RecordStore::StageCounts() {
   if (!counts_due_ && (!counts_touched_ || counts_ == committed_counts_)) return;
   EncodeCounts(counts_, bytes_);
-  ownership_.alone ? engine_->Put(Keyspace::kMeta, kCountsKey, bytes_)
-                   : engine_->PutRemains(Keyspace::kMeta, kCountsKey, bytes_);
+  counts_due_ ? engine_->PutRemains(Keyspace::kMeta, kCountsKey, bytes_)
+              : engine_->Put(Keyspace::kMeta, kCountsKey, bytes_);
 }
 
 void RecordStore::Settle(bool committed) {
@@ -520,7 +519,6 @@ void RecordStore::Settle(bool committed) {
     counts_due_ = false;
   } else {
     counts_ = committed_counts_;
-    counts_due_ |= !ownership_.alone;
     volume_ = committed_volume_;
     expiries_.LookAgainFrom(0);  // the entries that the failed batch had removed are back
     field_expiries_.LookAgainFrom(0);

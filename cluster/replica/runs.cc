@@ -100,7 +100,7 @@ void Runs::StageMark(bool ended) {
                      .ended = ended,
                      .run = own_,
                      .birthmark = start_.birthmark};
-  engine_->Put(Keyspace::kMeta, kRunKey, EncodeRunMark(mark));
+  engine_->PutRemains(Keyspace::kMeta, kRunKey, EncodeRunMark(mark));
 }
 
 void Runs::StageOthers() {
@@ -109,7 +109,7 @@ void Runs::StageOthers() {
   out.U8(kRunsFormat).Varint(others_.size());
   for (const auto& [node, run] : others_) out.Name(node).U64(run.number).U64(run.nonce);
   out.Little<kChecksumBytes>(RecordChecksum(kRunsKey, bytes));
-  engine_->Put(Keyspace::kMeta, kRunsKey, bytes);
+  engine_->PutRemains(Keyspace::kMeta, kRunsKey, bytes);
 }
 
 }  // namespace cartwheel::cluster

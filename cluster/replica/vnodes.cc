@@ -396,7 +396,7 @@ void Vnodes::Stage() {
   if (losses_ != stored_losses_) {
     scratch_.clear();
     ByteWriter(scratch_).U64(losses_);
-    engine_->Put(Keyspace::kMeta, kLossesKey, scratch_);
+    engine_->PutRemains(Keyspace::kMeta, kLossesKey, scratch_);
   }
   for (const Received& each : received_) Note(each.partition, each.dot, 0);
   // These notes follow the turn's writes, since Replay takes a vnode's state from its last own
@@ -412,7 +412,9 @@ void Vnodes::Stage() {
   char checksum[kChecksumBytes];
   StoreLittle<kChecksumBytes>(RecordChecksum(key, entry_), checksum);
   entry_.append(checksum, kChecksumBytes);
-  engine_->Put(Keyspace::kMeta, key, entry_);
+  // A new state stays due until it is stored. So a full disk has to take it, or every turn fails.
+  restated_.empty() ? engine_->Put(Keyspace::kMeta, key, entry_)
+                    : engine_->PutRemains(Keyspace::kMeta, key, entry_);
 }
 
 void Vnodes::StageOnlyBehind(Partition partition) {
@@ -473,12 +475,14 @@ void Vnodes::Settle(bool committed) {
       Held& held = At(partition);
       held.stored_actors = held.vnode.actors.size();
     }
-    grown_.clear();  // if the commit fails, the list stays for the next commit
     for (const Received& received : received_) {
       At(received.partition).vnode.received.Add(received.dot);
     }
   }
   if (!committed) ForgetMinted();
+  // After a failed commit nothing stored names the new actors, and NoteActors lists them again. If
+  // they stayed due, a full disk would fail each later turn, with its answers to peers.
+  grown_.clear();
   vnodes_staged_ = false;
   minted_.clear();
   received_.clear();

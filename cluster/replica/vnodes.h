@@ -186,8 +186,8 @@ class Vnodes {
   // The partitions whose vnode has changed without a write, and is not stored yet; a partition may
   // be listed several times.
   std::vector<Partition> restated_;
-  // The partitions whose actor table has actors that are not stored yet; a partition may be listed
-  // several times.
+  // The partitions whose actor table has to be stored with this turn's batch; a partition may be
+  // listed several times.
   std::vector<Partition> grown_;
   std::vector<Received> received_;  // the writes that Receive has noted in this turn
   std::vector<Minted> minted_;      // where the dots begin that Mint has returned in this turn

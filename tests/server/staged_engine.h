@@ -29,6 +29,7 @@ class StagedEngine : public storage::FaultyEngine {
   int syncs_asked_for = 0;  // of single commits
   int flushes_started = 0;
   int flushes_waited_for = 0;
+  int commits_from_reserve = 0;  // those that it has taken on a full disk
   std::optional<storage::Settings> settings;
 
   void Put(storage::Keyspace keyspace, std::string_view key, std::string_view value) override {
@@ -47,6 +48,7 @@ class StagedEngine : public storage::FaultyEngine {
   storage::Result<void> Commit() override {
     if (!on_full_disk_.empty() && !on_full_disk_.only_frees())
       FailCommits(storage::Error::Kind::kNoSpace);
+    commits_from_reserve += on_full_disk_.only_frees() ? 1 : 0;
     on_full_disk_.Clear();
     return FaultyEngine::Commit();
   }
