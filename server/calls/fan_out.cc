@@ -172,13 +172,24 @@ void FanOut::OnTime(cluster::Time now) {
 void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
   Walk& walk = walks_.at(id);
   walk.options.database = ask.database;
-  walk.parts = {.replies = std::vector<Reply>(ask.keys.size()), .missing = ask.keys.size()};
   const Command& command = *FindCommand(ask.command);
-  for (size_t i = 0; i < ask.keys.size(); ++i) {
-    const auto& [key, agreed] = ask.keys[i];
+  struct Call {
+    cluster::NodeId node;
+    std::array<std::string_view, 2> args;
+    CallOptions options;
+  };
+  std::vector<Call> calls;
+  for (const auto& [key, agreed] : ask.keys) {
     const std::array<std::string_view, 2> args = {command.name, key};
-    const Ordering ordering = OrderingOf(command, args);
     CallOptions options = walk.options;
+    if (ask.is_at_each_member && router_.IsCutOff(args, std::array{1UZ}, options.levels, now)) {
+      options.is_exact = false;
+      for (const cluster::NodeId member : node_.routing().Healthy()) {
+        if (node_.ring().IsNear(member)) calls.push_back({member, args, options});
+      }
+      continue;
+    }
+    const Ordering ordering = OrderingOf(command, args);
     const cluster::NodeId node =
         router_.CoordinatorOf(command, ordering, {ask.database, key}, options.levels);
     // That owner may be the one that is behind, so it must not answer under its lease. A read with
@@ -186,8 +197,11 @@ void FanOut::Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now) {
     if (!agreed && ordering == Ordering::kNone &&
         node_.ring().Owns(node, cluster::PartitionOfKey(key)))
       options.levels.pr = std::max<uint8_t>(options.levels.pr, 1);
-    router_.BeginAt(node, ForWalk{id, i}, command, args, options, now);
+    calls.push_back({node, args, options});
   }
+  walk.parts = {.replies = std::vector<Reply>(calls.size()), .missing = calls.size()};
+  for (size_t i = 0; i < calls.size(); ++i)
+    router_.BeginAt(calls[i].node, ForWalk{id, i}, command, calls[i].args, calls[i].options, now);
 }
 
 void FanOut::On(const ForWalk& key, Reply reply, cluster::Time now) {

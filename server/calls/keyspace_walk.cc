@@ -82,7 +82,10 @@ KeyspaceWalk::Step KeyspaceWalk::Listed(Page page) {
     std::erase_if(page_, [this](const auto& key) { return !request_.Matches(key.key); });
   const bool asks_type = !request_.type.empty();
   const std::string_view command = request_.Flushes() ? "del" : asks_type ? "type" : "exists";
-  Ask ask{.command = command, .database = list_.database, .keys = {}};
+  Ask ask{.command = command,
+          .database = list_.database,
+          .keys = {},
+          .is_at_each_member = is_second_walk_};
   for (cluster::ListQuorum::Key& key : page_) {
     if (request_.Flushes() || asks_type || !key.agreed) ask.keys.push_back(key);
     key.agreed = key.agreed && !asks_type;
@@ -95,6 +98,8 @@ KeyspaceWalk::Step KeyspaceWalk::Answered(std::span<const Reply> replies) {
   if (request_.Flushes()) {
     deleted_ += static_cast<size_t>(
         std::ranges::count_if(replies, &ReplySummary::may_have_written, &Reply::summary));
+    // The second walk finds the key of a failed DEL again.
+    if (!is_second_walk_) return NextPage();
   }
   const auto failed = std::ranges::find_if(replies, &ReplySummary::is_error, &Reply::summary);
   if (failed != replies.end()) return Failed(*failed);
@@ -140,7 +145,9 @@ KeyspaceWalk::Step KeyspaceWalk::NextPage() {
     list_.from = 0;
     return list_;
   }
-  return End();
+  if (!request_.Flushes() || looked_at_ == 0 || std::exchange(is_second_walk_, true)) return End();
+  list_.from = 0;
+  return Begin(/*has_peers=*/true);
 }
 
 KeyspaceWalk::Step KeyspaceWalk::TakeRandomKey() {

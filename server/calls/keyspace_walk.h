@@ -3,7 +3,8 @@
 // For FLUSHDB and FLUSHALL, here called a flush, it deletes the keys that it finds.
 //
 // A node without peers deletes everything at once. In a cluster a flush is a spanning block, and a
-// walk only if it is sloppy. It then deletes each key as a client's DEL would.
+// walk only if it is sloppy. It then deletes each key as a client's DEL would, and walks a second
+// time: a sloppy DEL removes only what R nodes know, and a key may lie at others.
 #pragma once
 
 #include <cstddef>
@@ -37,6 +38,7 @@ class KeyspaceWalk {
     std::string_view command;
     cluster::Database database = 0;
     std::vector<cluster::ListQuorum::Key> keys;
+    bool is_at_each_member = false;  // if the command is sloppy. Answered gets all their replies
   };
   // A DeleteAll step asks the caller to delete all keys of `database`, or of all databases if that
   // is nullopt, and to call Deleted. Only a node without peers gets this step.
@@ -93,6 +95,7 @@ class KeyspaceWalk {
   size_t looked_at_ = 0;
   uint64_t counted_ = 0;  // the keys that DBSIZE has listed
   size_t deleted_ = 0;    // the number of keys that a flush may have deleted
+  bool is_second_walk_ = false;
   // RANDOMKEY first looks for a slot that has a key, from this random place on. It then looks for a
   // key from a random place inside that slot. Without the second step, a database with few used
   // slots would nearly always give the first key of a slot.

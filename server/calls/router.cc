@@ -87,7 +87,6 @@ inline KeyPlaces Router::PlacesOf(const CallShape& shape, const Command& command
   return places;
 }
 
-// Whether a write that merges would be sloppy in one of the keys' teams (TermPhase).
 bool Router::IsCutOff(Args args, std::span<const size_t> keys, const cluster::Levels& levels,
                       cluster::Time now) const {
   const size_t majority = cluster::MajorityOf(node_.ring().copies());

@@ -42,6 +42,9 @@ class Router {
                    const CallOptions& options, CallHistory history, cluster::Time now);
   cluster::NodeId CoordinatorOf(const Command& command, Ordering ordering,
                                 const cluster::KeyRef& ref, const cluster::Levels& levels);
+  // Whether a write that merges would be sloppy in one of the keys' teams (TermPhase).
+  bool IsCutOff(Args args, std::span<const size_t> keys, const cluster::Levels& levels,
+                cluster::Time now) const;
 
   // Begin and BeginAt begin a call, and return what Coordinator::Begin does if it is at this node.
   // Unless its way is kAtNode, it is kept among the attempts(). `seen` is what a client of another
@@ -98,8 +101,6 @@ class Router {
   KeyPlaces PlacesOf(const CallShape& shape, const Command& command, Args args,
                      std::span<const size_t> keys, const CallOptions& options, cluster::Time now);
   cluster::NodeId OwnerWithIndex(const Command& command, const cluster::KeyRef& ref);
-  bool IsCutOff(Args args, std::span<const size_t> keys, const cluster::Levels& levels,
-                cluster::Time now) const;
   std::optional<Run> Attempt(const CallPlan& plan, uint64_t decision, const Command& command,
                              Args args, const CallOptions& options, cluster::Time now);
   void AttemptKept(uint64_t id, cluster::Time now);

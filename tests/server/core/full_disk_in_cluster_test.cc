@@ -1,6 +1,7 @@
 // A node whose disk is full costs the clients of the others no more than one that is away, and its
 // own hardly more: they read here, and write through it.
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -120,7 +121,45 @@ TEST_P(FullDiskInCluster, FlushAllWorksWheneverAllDisksFill) {
   }
 }
 
+TEST_P(FullDiskInCluster, RefusedWritesLeaveTheReserveToDeletions) {
+  ClusterTester cluster(GetParam());
+  ASSERT_EQ(cluster.Run(0, "SET k v"), "OK");
+  const auto refuse_writes = [&](const std::string& prefix) {
+    int from_reserve = 0;
+    for (int i = 0; i < 100; ++i) {
+      EXPECT_NE(cluster.Run(i % GetParam(), "SET " + prefix + std::to_string(i) + " v"), "OK");
+      EXPECT_EQ(cluster.Run(i % GetParam(), "GET k"), "\"v\"");
+    }
+    for (size_t node = 0; node < GetParam(); ++node)
+      from_reserve += std::exchange(cluster.at(node).engine().commits_from_reserve, 0);
+    return from_reserve;
+  };
+  for (size_t node = 0; node < GetParam(); ++node) FailOnFullDisk(cluster, node);
+  cluster.Advance(1'000'000);
+  refuse_writes("first");
+  EXPECT_EQ(refuse_writes("later"), 0);
+  EXPECT_EQ(cluster.Run(1, "DEL k"), "(integer) 1");
+}
+
 INSTANTIATE_TEST_SUITE_P(Nodes, FullDiskInCluster, testing::Values(3, 5));
+
+TEST(AFullDiskInCluster, FlushAllDeletesASloppyWriteWhereverItLies) {
+  constexpr size_t kOwners = 3;
+  for (size_t with_room = 0; with_room <= kOwners; ++with_room) {
+    SCOPED_TRACE(with_room);
+    ClusterTester cluster(5);
+    const std::vector<size_t> nodes = cluster.NodesFor("k");
+    for (size_t owner = 0; owner < kOwners; ++owner) {
+      if (owner != with_room) FailOnFullDisk(cluster, nodes[owner]);
+    }
+    cluster.Advance(1'000'000);
+    ASSERT_EQ(cluster.Run(nodes[with_room], "SET k v"), "OK");
+    for (const size_t node : nodes) FailOnFullDisk(cluster, node);
+    cluster.Advance(1'000'000);
+    ASSERT_EQ(cluster.Run(nodes[(with_room + 1) % kOwners], "other", "FLUSHALL"), "OK");
+    for (const size_t node : nodes) EXPECT_EQ(Stored(cluster, node, "k"), "(none)") << node;
+  }
+}
 
 TEST(AFullDiskInCluster, ItIsHandedWhatItMissedOnceThereIsRoom) {
   ClusterTester cluster(3);
