@@ -315,12 +315,12 @@ bool TeamReplica::ApplyAllOrNone(Time now) {
     return ApplyAll(now);
   Vnodes& vnodes = store.records().vnodes();
   const uint64_t receipts = vnodes.receipts();
-  BeforeImages trial;
-  {
-    const OpenKeys::Capture capture(store.open_keys(), trial, OpenKeys::Capture::Kind::kTrial);
-    if (ApplyAll(now)) return true;
-  }
-  const BeforeImages::Taken taken = trial.Take();
+  const bool has_applied = [&] {
+    const OpenKeys::Capture capture(store.open_keys(), trial_, OpenKeys::Capture::Kind::kTrial);
+    return ApplyAll(now);
+  }();
+  const BeforeImages::Taken taken = trial_.Take();
+  if (has_applied) return true;
   std::vector<BeforeImage> images;
   ParseBeforeImages(taken.bytes, images);
   Undo(store.pages(), images);

@@ -122,6 +122,7 @@ class TeamReplica {
   bool has_writes_ = false;  // Add was called for entry_, even if no write has changed anything
   BeforeImages gathering_;
   std::deque<EntryImages> images_;
+  BeforeImages trial_;               // empty outside of ApplyAllOrNone
   LogIndex applying_ = 0;            // no write that Apply gets is of a later entry
   std::string copy_;                 // scratch, reused
   std::vector<LoggedWrite> writes_;  // scratch, reused

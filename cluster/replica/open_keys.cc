@@ -1,5 +1,6 @@
 #include "cluster/replica/open_keys.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/base/byte_fields.h"
@@ -51,10 +52,15 @@ bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key,
   return true;
 }
 
+// The next images are about as many, and a buffer that grows would copy each of them again.
 BeforeImages::Taken BeforeImages::Take() {
   constexpr size_t kKeptOffsets = 1024;
+  constexpr size_t kMostReservedBytes = 1 << 20;
   offsets_.size() > kKeptOffsets ? void(offsets_ = decltype(offsets_)()) : offsets_.clear();
-  return std::exchange(taken_, {});
+  Taken taken = std::exchange(taken_, {});
+  taken_.bytes.reserve(std::min(2 * taken.bytes.size(), kMostReservedBytes));
+  taken_.keys.reserve(std::min(2 * taken.keys.size(), kKeptOffsets));
+  return taken;
 }
 
 OpenKeys::Capture::Capture(OpenKeys& keys, BeforeImages& images, Kind kind) : keys_(keys) {
