@@ -2,11 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 namespace cartwheel::storage {
 
 // XXH3-64, with the widest vector instructions that the processor has.
 uint64_t ChecksumOf(std::string_view bytes, uint64_t seed);
+// Returns ChecksumOf the pieces, one behind the other.
+uint64_t ChecksumOfPieces(std::span<const std::string_view> pieces, uint64_t seed);
 
 }  // namespace cartwheel::storage

@@ -6,7 +6,6 @@
 #include <cstring>
 #include <utility>
 
-#define XXH_STATIC_LINKING_ONLY  // the streaming state on the stack
 #include <xxhash.h>
 
 #include "storage/checksum.h"
@@ -99,16 +98,7 @@ void EncodeRecordHeader(const RecordHeader& header, std::span<const std::string_
   const uint32_t flags = (header.batch_goes_on ? kBatchGoesOn : 0) |
                          (header.batch_began_before ? kBatchBeganBefore : 0);
   Store(flags, to + kSegmentFlagsAt);
-  const uint64_t seed = RecordSeed(to);
-  if (payload.size() == 1) [[likely]]
-    return Store(ChecksumOf(payload[0], seed), to);
-  XXH3_state_t state;
-  XXH3_INITSTATE(&state);
-  XXH3_64bits_reset_withSeed(&state, seed);
-  for (const std::string_view piece : payload) {
-    XXH3_64bits_update(&state, piece.data(), piece.size());
-  }
-  Store(XXH3_64bits_digest(&state), to);
+  Store(ChecksumOfPieces(payload, RecordSeed(to)), to);
 }
 
 std::optional<RecordHeader> DecodeRecordHeader(const char* bytes, LogPosition position) {
