@@ -41,6 +41,13 @@ size_t LikelyEndWith(const PackedElements& packed, Dot dropped) {
                                                                                     : 0;
 }
 
+// Returns the byte offset of the item with the name of `put`. A name is found sooner than a dot.
+std::optional<size_t> LikelyReplacedBy(const PackedElements& packed, const Element& put) {
+  if (packed.type() == Type::kList || packed.type() == Type::kStream) return std::nullopt;
+  PackedWalk walk(packed);
+  return walk.SeekName(put.name) ? std::optional(walk.begin()) : std::nullopt;
+}
+
 // Rules out most items that have none of some dots by one byte each: the first of the dot's code,
 // or of the order's code if the dot follows from the order (element_codec.h).
 class DotSieve {
@@ -356,6 +363,7 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
         packed.type() == Type::kHash ? WithRoomForExpiries(packed, bytes) : std::nullopt;
     return widened ? Edit(*widened, dropped, std::nullopt, puts, actors, out) : std::nullopt;
   }
+  if (!near && dropped.size() == 1 && puts.size() == 1) near = LikelyReplacedBy(packed, puts[0]);
   EditSteps steps;
   if (!FindDropped(packed, dropped, near, steps)) return std::nullopt;
   size_t most = packed.bytes.size() + puts.size() * kMostElementFrame;
