@@ -50,6 +50,7 @@
 #include "storage/birthmark.h"
 #include "storage/durable_engine.h"
 #include "storage/memory_engine.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -412,6 +413,7 @@ int CheckFiles(const Config& config) {
 }
 
 int Main(std::span<const std::string> args) {
+  storage::UseHashKey(NewHashKey());
   auto command_line = ParseCommandLine(args);
   if (!command_line) return Fail(command_line.error());
   switch (command_line->action) {

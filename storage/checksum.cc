@@ -27,4 +27,8 @@ uint64_t ChecksumOfPieces(std::span<const std::string_view> pieces, uint64_t see
   return XXH3_64bits_digest(&state);
 }
 
+uint64_t ChecksumWithSecret(std::string_view bytes, std::span<const uint8_t> secret) {
+  return XXH3_64bits_withSecret(bytes.data(), bytes.size(), secret.data(), secret.size());
+}
+
 }  // namespace cartwheel::storage

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <bit>
 
-#include <xxhash.h>
-
 #include "storage/address_space.h"
 #include "storage/check.h"
 
@@ -33,10 +31,6 @@ uint64_t TagOf(uint64_t hash) {
 }
 
 }  // namespace
-
-uint64_t HashIndex::HashOf(std::string_view key) {
-  return XXH3_64bits(key.data(), key.size());
-}
 
 HashIndex::HashIndex() : low_mask_(kFirstBuckets - 1), bucket_count_(kFirstBuckets) {
   const uint64_t fitting = std::bit_floor(MostReservedBytes() / sizeof(Bucket));

@@ -16,6 +16,7 @@
 
 #include "storage/entry.h"
 #include "storage/lazy_memory.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::storage {
 
@@ -24,7 +25,7 @@ inline constexpr size_t kEntriesPerBucket = 4;
 
 class HashIndex {
  public:
-  static uint64_t HashOf(std::string_view key);
+  static uint64_t HashOf(std::string_view key) { return KeyedHash(key); }
 
   HashIndex();
   ~HashIndex();  // the entries are their owner's

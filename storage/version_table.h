@@ -16,6 +16,7 @@
 
 #include "storage/engine.h"
 #include "storage/key_order.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::storage {
 
@@ -70,7 +71,7 @@ class VersionTable {
   Tree::iterator Erase(Tree::iterator key);
 
   Tree tree_;
-  std::unordered_map<std::string_view, Tree::iterator> index_;  // views of the tree's keys
+  std::unordered_map<std::string_view, Tree::iterator, NameHash> index_;  // views of the tree's keys
   uint64_t bytes_ = 0;
   uint64_t live_bytes_ = 0;
 };

@@ -2,7 +2,7 @@
 
 #include <bit>
 
-#include <xxhash.h>
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 
@@ -36,9 +36,8 @@ void CounterFinder::BuildTable() {
   }
 }
 
-// The low bits of the hash, since the items of one page share the high ones.
 size_t CounterFinder::FirstSlotOf(std::string_view name) const {
-  return XXH3_64bits(name.data(), name.size()) & (slots_.size() - 1);
+  return storage::KeyedHash(name) & (slots_.size() - 1);
 }
 
 }  // namespace cartwheel::cluster

@@ -1,19 +1,12 @@
 #include "cluster/record/session_context.h"
 
-#include <xxhash.h>
+#include "cluster/record/key_hash.h"
 
 namespace cartwheel::cluster {
-namespace {
-
-uint64_t HashOf(const KeyRef& ref) {
-  return XXH3_64bits(ref.key.data(), ref.key.size()) + ref.database;
-}
-
-}  // namespace
 
 const Seen* SessionContext::Find(const KeyRef& ref) {
   if (places_.empty()) return nullptr;
-  const auto found = places_.find(HashOf(ref));
+  const auto found = places_.find(KeyHash()(ref));
   if (found == places_.end()) return nullptr;
   const Place place = found->second;
   const Entry& entry = entries_[place];
@@ -25,7 +18,7 @@ const Seen* SessionContext::Find(const KeyRef& ref) {
 
 // A new entry has the empty key and an empty `seen`. So joining is right for the empty key too.
 [[gnu::flatten]] void SessionContext::Learn(const KeyRef& ref, const Seen& seen) {
-  Entry& entry = Take(HashOf(ref));
+  Entry& entry = Take(KeyHash()(ref));
   key_bytes_ += ref.key.size();
   if (entry.key == ref.key && entry.database == ref.database) {
     entry.seen.Join(seen);

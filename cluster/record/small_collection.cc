@@ -12,6 +12,7 @@
 #include "cluster/record/eras.h"
 #include "cluster/record/packed_search.h"
 #include "cluster/record/shown_value.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -122,7 +123,7 @@ class SmallCollection::Index {
   void Remove(std::string_view name) { places_.erase(name); }
 
  private:
-  boost::unordered_flat_map<std::string_view, size_t> places_;
+  boost::unordered_flat_map<std::string_view, size_t, storage::NameHash> places_;
 };
 
 SmallCollection::SmallCollection(const Container* container, Type type, const Options& options)

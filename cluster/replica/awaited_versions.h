@@ -10,7 +10,7 @@
 #include <optional>
 
 #include "cluster/record/container.h"
-#include "cluster/record/store_key.h"
+#include "cluster/record/key_hash.h"
 
 namespace cartwheel::cluster {
 
@@ -25,9 +25,9 @@ class AwaitedVersions {
     bool may_be_hidden = false;
   };
 
-  void Await(const KeyRef& ref, Hlc time) { keys_[UseHashOf(ref)].push_back({time, {}}); }
+  void Await(const KeyRef& ref, Hlc time) { keys_[KeyHash()(ref)].push_back({time, {}}); }
   void Forget(const KeyRef& ref, Hlc time) {
-    const auto key = keys_.find(UseHashOf(ref));
+    const auto key = keys_.find(KeyHash()(ref));
     if (key == keys_.end()) return;
     const auto awaited = std::ranges::find(key->second, time, &Awaited::time);
     if (awaited != key->second.end()) key->second.erase(awaited);
@@ -35,7 +35,7 @@ class AwaitedVersions {
   }
 
   Fate FateOf(const KeyRef& ref, Hlc time) const {
-    const auto key = keys_.find(UseHashOf(ref));
+    const auto key = keys_.find(KeyHash()(ref));
     if (key == keys_.end()) return {.dot = std::nullopt, .may_be_hidden = true};
     const auto awaited = std::ranges::find(key->second, time, &Awaited::time);
     return awaited == key->second.end() ? Fate{std::nullopt, true} : awaited->fate;
@@ -43,7 +43,7 @@ class AwaitedVersions {
 
   // Call with each copy that another node brings, and the number of its dots.
   void Note(std::string_view store_key, const Container& copy, size_t dots) {
-    const auto key = keys_.empty() ? keys_.end() : keys_.find(UseHashOf(store_key));
+    const auto key = keys_.empty() ? keys_.end() : keys_.find(HashOfKeyIn(store_key));
     if (key == keys_.end()) return;
     for (auto& [time, fate] : key->second) {
       fate.may_be_hidden |= dots > 1;

@@ -14,6 +14,7 @@
 
 #include "cluster/record/block_record.h"
 #include "storage/engine.h"
+#include "cluster/record/key_hash.h"
 
 namespace cartwheel::cluster {
 
@@ -64,19 +65,13 @@ class BlockRecords {
   uint64_t changes() const { return changes_; }
 
  private:
-  struct HashOfKey {
-    size_t operator()(const KeyRef& ref) const {
-      return std::hash<std::string_view>()(ref.key) + ref.database;
-    }
-  };
-
   IntentState FindIntent(const KeyRef& ref) const;
   IntentState StateOf(const Listed& intent) const;
   bool Add(std::string_view name, uint32_t beats);
 
   storage::Engine* engine_;
   ByName records_;
-  boost::unordered_multimap<KeyRef, const Listed*, HashOfKey> intents_;
+  boost::unordered_multimap<KeyRef, const Listed*, KeyHash> intents_;
   std::multimap<Partition, const Listed*> flushes_;  // those of `intents_` that are on flush keys
   BlockScope own_scope_ = kHomeScope;
   bool is_home_ = true;

@@ -1,10 +1,11 @@
 #include "cluster/replica/live_digests.h"
 
+#include <bit>
 #include <string_view>
 #include <type_traits>
 
 #include "cluster/record/merkle_tree.h"
-#include "storage/checksum.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -23,7 +24,7 @@ uint64_t HashOfItemBytes(const PackedElements& items, const Context& context) {
   uint64_t hash = 0;
   for (const std::string_view part :
        {items.bytes, items.base_bytes, items.expiry_bytes, of_context})
-    hash = storage::ChecksumOf(part, hash);
+    hash = std::rotl(hash, 1) ^ storage::KeyedHash(part);
   return hash;
 }
 

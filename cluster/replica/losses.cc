@@ -5,7 +5,7 @@
 #include "cluster/base/encoding.h"
 #include "cluster/record/container_codec.h"
 #include "cluster/record/store_key.h"
-#include "storage/checksum.h"
+#include "storage/keyed_hash.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -18,7 +18,7 @@ constexpr size_t kMostNotedLosses = 1 << 20;
 }  // namespace
 
 uint64_t Losses::IdOf(Partition partition, std::string_view store_key) {
-  return storage::ChecksumOf(store_key, partition);
+  return storage::KeyedHash(store_key) + partition;
 }
 
 void Losses::Note(Partition partition, std::string_view store_key) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/replica/large_collection.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 
@@ -42,13 +43,9 @@ class OpenCollections {
     size_t counted = 0;  // this collection's share of memory_
     int64_t used_ms = 0;
   };
-  // Uses the hash that a store key already contains, instead of computing another one.
-  struct Hash {
-    size_t operator()(std::string_view store_key) const { return UseHashOf(store_key); }
-  };
   std::list<Open> open_;    // the most recently used collection comes first
   std::list<Open> closed_;  // closed in this turn, and kept until Stage so that pointers stay valid
-  boost::unordered_flat_map<std::string_view, std::list<Open>::iterator, Hash> by_key_;
+  boost::unordered_flat_map<std::string_view, std::list<Open>::iterator, storage::NameHash> by_key_;
   std::vector<Open*> changed_;
   std::vector<OrderIndex> garbage_;
   size_t memory_ = 0;

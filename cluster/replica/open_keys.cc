@@ -6,18 +6,9 @@
 #include "cluster/base/byte_fields.h"
 #include "cluster/record/store_key.h"
 #include "storage/check.h"
+#include "cluster/record/key_hash.h"
 
 namespace cartwheel::cluster {
-namespace {
-
-// Returns the hash of the key that the record belongs to. So the root of a large collection and all
-// of its pages get the same hash.
-uint64_t HashOfKeyIn(std::string_view store_key) {
-  const auto parts = IsPageKey(store_key) ? DecodeStoreKey(store_key) : std::nullopt;
-  return parts ? UseHashOf(KeyRef{parts->database, parts->key}) : UseHashOf(store_key);
-}
-
-}  // namespace
 
 bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images) {
   ByteReader in(bytes);
@@ -31,7 +22,7 @@ bool ParseBeforeImages(std::string_view bytes, std::vector<BeforeImage>& images)
 bool BeforeImages::Add(storage::Engine& engine, std::string_view store_key,
                        const storage::Splicing* splicing) {
   std::string& bytes = taken_.bytes;
-  const auto [whole, is_new] = offsets_.try_emplace(UseHashOf(store_key), bytes.size());
+  const auto [whole, is_new] = offsets_.try_emplace(storage::KeyedHash(store_key), bytes.size());
   if (!is_new && ByteReader(std::string_view(bytes).substr(whole->second)).Bytes() == store_key)
     return false;
   whole->second = bytes.size();
@@ -70,7 +61,7 @@ OpenKeys::Capture::Capture(OpenKeys& keys, BeforeImages& images, Kind kind) : ke
 }
 
 const BeforeImages* OpenKeys::ImagesOf(const KeyRef& ref) const {
-  const auto found = open_.find(UseHashOf(ref));
+  const auto found = open_.find(KeyHash()(ref));
   return found == open_.end() ? nullptr : found->second.images;
 }
 

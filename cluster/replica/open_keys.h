@@ -103,8 +103,7 @@ class OpenKeys {
 
   void Keep(storage::Engine& engine, std::string_view store_key, const storage::Splicing* splicing);
 
-  // The open keys, by their hashes. If two keys share a hash, both count as open. That is harmless:
-  // it only delays work on the key that is not really open.
+  // The open keys, by their keyed hashes.
   boost::unordered_flat_map<uint64_t, Open> open_;
   BeforeImages* capturing_ = nullptr;
   Capture::Kind kind_ = Capture::Kind::kOpens;

@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "cluster/replica/counted.h"
-#include "storage/checksum.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 namespace {
 
 uint64_t IdOfExpiry(const KeyRef& ref, ExpireAt expire_at) {
   const uint64_t number = static_cast<uint64_t>(expire_at) * kMaxDatabases + ref.database;
-  return storage::ChecksumOf(ref.key, 0) + number;
+  return storage::KeyedHash(ref.key) + number;
 }
 
 }  // namespace

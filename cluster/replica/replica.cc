@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <xxhash.h>
-
 #include "cluster/record/container_codec.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
@@ -13,6 +11,7 @@
 #include "cluster/replica/salvage.h"
 #include "storage/check.h"
 #include "storage/mutation.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -153,8 +152,8 @@ uint64_t Replica::VersionOf(const KeyRef& ref) {
   const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
   const bool shows_writes = record && (!pages().has_any() || pages().Find(ref) == nullptr);
   const std::string_view bytes = record ? *record : std::string_view(loaded_.record.store_key);
-  return XXH3_64bits_withSeed(bytes.data(), bytes.size(),
-                              shows_writes ? 0 : vnodes().LastReceiptOf(PartitionOfKey(ref.key)));
+  return storage::KeyedHash(bytes) +
+         (shows_writes ? 0 : vnodes().LastReceiptOf(PartitionOfKey(ref.key)));
 }
 
 bool Replica::IsDamaged(const KeyRef& ref) {

@@ -11,6 +11,7 @@
 #include "cluster/base/byte_fields.h"
 #include "cluster/record/store_key.h"
 #include "storage/splicing.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -39,7 +40,7 @@ void ShortenImages(storage::Engine& engine, BeforeImages::Taken& images) {
   std::vector<BeforeImage> parsed;
   ParseBeforeImages(images.bytes, parsed);
   // Only the last image of a key is the state just before the present one.
-  boost::unordered_flat_map<std::string_view, size_t> last_of_key;
+  boost::unordered_flat_map<std::string_view, size_t, storage::NameHash> last_of_key;
   for (size_t i = 0; i < parsed.size(); ++i) last_of_key[parsed[i].store_key] = i;
 
   std::vector<std::string> splicings(parsed.size());

@@ -6,8 +6,9 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <string_view>
+
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -18,10 +19,10 @@ class GivenUpCopies {
 
   void Add(std::string_view key, int64_t now_us) {
     if (until_us_.size() >= kMostKeys) until_us_.clear();
-    until_us_[std::hash<std::string_view>()(key)] = now_us + kKeptUs;
+    until_us_[storage::KeyedHash(key)] = now_us + kKeptUs;
   }
   bool Has(std::string_view key, int64_t now_us) const {
-    const auto found = until_us_.find(std::hash<std::string_view>()(key));
+    const auto found = until_us_.find(storage::KeyedHash(key));
     return found != until_us_.end() && now_us < found->second;
   }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cluster/record/value.h"
+#include "cluster/record/key_hash.h"
 
 namespace cartwheel::server {
 
@@ -30,10 +31,9 @@ struct KeyBefore {
 };
 
 // For hash tables whose order reaches no output.
-struct KeyHash {
-  size_t operator()(const cluster::KeyRef& ref) const {
-    return std::hash<std::string_view>()(ref.key) + ref.database;
-  }
+struct KeyHash : cluster::KeyHash {
+  using cluster::KeyHash::operator();
+  size_t operator()(const StoredKey& key) const { return (*this)(RefOf(key)); }
 };
 
 template <typename Value>

@@ -8,6 +8,7 @@
 
 #include "server/peers/cluster_errors.h"
 #include "server/peers/node_driver.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -29,7 +30,7 @@ constexpr std::string_view kMoved = "MOVED ";
 size_t HashOf(Args args) {
   size_t hash = args.size();
   for (const std::string_view arg : args) {
-    hash = hash * 1'000'003 + std::hash<std::string_view>()(arg);
+    hash = hash * 1'000'003 + storage::KeyedHash(arg);
   }
   return hash;
 }

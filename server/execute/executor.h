@@ -92,8 +92,7 @@ class Executor {
         conflicts_(conflicts),
         config_(config),
         identities_(identities),
-        random_state_(seed),
-        estimates_(seed) {}
+        random_state_(seed) {}
 
   // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
   void TellUses(cluster::SharedEviction& eviction) { eviction_ = &eviction; }

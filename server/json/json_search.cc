@@ -7,6 +7,7 @@
 
 #include "server/json/json_number.h"
 #include "server/text/text.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -195,7 +196,7 @@ bool JsonSearch::Matches(std::string_view text, std::string_view pattern) {
 
 void DropRepeats(JsonNodes& nodes) {
   if (nodes.size() < 2) return;
-  boost::unordered_flat_set<std::string_view> seen(nodes.size());
+  boost::unordered_flat_set<std::string_view, storage::NameHash> seen(nodes.size());
   const auto repeats = std::ranges::remove_if(
       nodes, [&seen](const JsonNode& node) { return !seen.insert(node.name).second; });
   nodes.erase(repeats.begin(), repeats.end());

@@ -1,7 +1,7 @@
 // Remembers the recent results of PFCOUNT. Redis keeps the last one in the HyperLogLog itself, but
 // that would make a read a write, which all owners have to store.
 //
-// A result is found by a digest of the bytes that it was worked out from. So it is never out of
+// A result is found by a keyed hash of the bytes that it was worked out from. So it is never out of
 // date, and no write has to tell the cache.
 #pragma once
 
@@ -11,19 +11,15 @@
 #include <span>
 
 #include "cluster/record/value.h"
-#include "storage/checksum.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
 class EstimateCache {
  public:
-  // Clients do not know the `seed`, so they cannot make two strings with the same digest.
-  explicit EstimateCache(uint64_t seed) : seed_(seed) {}
-
-  uint64_t DigestOf(std::span<const std::optional<cluster::Value>> values) const {
-    uint64_t digest = seed_;
-    for (const auto& value : values)
-      digest = storage::ChecksumOf(value ? value->bytes : "", digest);
+  static uint64_t DigestOf(std::span<const std::optional<cluster::Value>> values) {
+    uint64_t digest = 0;
+    for (const auto& value : values) digest += storage::KeyedHash(value ? value->bytes : "");
     return digest;
   }
   std::optional<uint64_t> Find(uint64_t digest) const {
@@ -40,7 +36,6 @@ class EstimateCache {
     std::optional<uint64_t> estimate;
   };
 
-  uint64_t seed_;
   std::array<Slot, kSlots> slots_{};
 };
 

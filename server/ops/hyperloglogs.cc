@@ -108,7 +108,7 @@ void Apply(const PfCountOp&, const OpInput& in, OpOutput& out) {
   for (const auto& value : in.values) {
     if (!CheckHyperLogLog(value, out)) return;
   }
-  const uint64_t digest = in.estimates == nullptr ? 0 : in.estimates->DigestOf(in.values);
+  const uint64_t digest = in.estimates == nullptr ? 0 : EstimateCache::DigestOf(in.values);
   auto estimate = in.estimates == nullptr ? std::nullopt : in.estimates->Find(digest);
   if (!estimate) {
     hll::Ranks ranks{};

@@ -17,6 +17,7 @@
 #include "server/ops/stream_producers.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -101,7 +102,7 @@ void Apply(const DelOp&, const OpInput& in, OpOutput& out) {
     return out.reply.Integer(in.values[0] ? 1 : 0);
   }
   // The keys of one DEL are in one database: the name alone tells them apart.
-  std::unordered_set<std::string_view> gone;
+  std::unordered_set<std::string_view, storage::NameHash> gone;
   for (size_t i = 0; i < in.keys.size(); ++i) {
     if (!in.values[i] || !gone.insert(in.keys[i].key).second) continue;
     out.changes[i] = Change::Delete();

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "cluster/record/collection.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -32,7 +33,7 @@ class MemberFinder {
  private:
   cluster::Collection* set_;
   uint64_t lookups_ = 0;
-  boost::unordered_flat_map<std::string_view, double> scores_;
+  boost::unordered_flat_map<std::string_view, double, storage::NameHash> scores_;
 };
 
 }  // namespace cartwheel::server

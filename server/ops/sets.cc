@@ -9,6 +9,7 @@
 #include "server/ops/member_finder.h"
 #include "server/ops/parsers.h"
 #include "server/text/text.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -64,7 +65,7 @@ std::vector<std::string_view> Intersect(Collections sets) {
 
 std::vector<std::string_view> Unite(Collections sets) {
   std::vector<std::string_view> members;
-  boost::unordered_flat_set<std::string_view> seen;
+  boost::unordered_flat_set<std::string_view, storage::NameHash> seen;
   for (Collection* const set : sets) {
     if (set->size() > seen.size()) seen.reserve(set->size());
     set->ForEach([&](const Item& item) {

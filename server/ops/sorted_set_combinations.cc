@@ -14,6 +14,7 @@
 #include "server/ops/parsers.h"
 #include "server/ops/sorted_sets.h"
 #include "server/text/text.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -152,7 +153,7 @@ std::vector<Item> IntersectScores(Aggregate aggregate, std::span<Operand> source
 
 std::vector<Item> UniteScores(Aggregate aggregate, std::span<const Operand> sources) {
   std::vector<Item> members;
-  boost::unordered_flat_map<std::string_view, size_t> places;
+  boost::unordered_flat_map<std::string_view, size_t, storage::NameHash> places;
   for (const Operand& source : sources) {
     if (source.set->size() > places.size()) places.reserve(source.set->size());
     source.set->ForEach([&](const Item& item) {

@@ -57,6 +57,10 @@ cluster::Challenge NewChallenge() {
   return RandomBytes<std::tuple_size_v<cluster::Challenge>>();
 }
 
+storage::HashKey NewHashKey() {
+  return RandomBytes<std::tuple_size_v<storage::HashKey>>();
+}
+
 uint64_t NewSeed() {
   uint64_t seed = 0;
   for (unsigned char byte : RandomBytes<8>()) seed = seed << 8 | byte;

@@ -9,6 +9,7 @@
 
 #include "cluster/record/identity.h"
 #include "cluster/wire/message.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -17,6 +18,7 @@ std::string NewRunId();  // 40 hex digits
 uint64_t NewSeed();
 std::array<uint8_t, cluster::kIdentityRandomBytes> NewIdentityBytes();
 cluster::Challenge NewChallenge();
+storage::HashKey NewHashKey();
 // Of the kernel's present boot; where it does not tell, a new one each time.
 std::string BootId();
 

@@ -7,6 +7,8 @@
 #include "tests/sim/item_world.h"
 #include "tests/sim/model_world.h"
 #include "tests/sim/page_world.h"
+#include "storage/keyed_hash.h"
+#include "cluster/base/rendezvous.h"
 
 namespace cartwheel::sim::world_test {
 namespace {
@@ -32,6 +34,16 @@ TEST(World, TheSameSeedIsTheSameRun) {
   const WorldResult second = RunQuietly({.seed = 7});
   EXPECT_EQ(first.trace, second.trace);
   EXPECT_NE(first.trace, RunQuietly({.seed = 8}).trace);
+}
+
+TEST(World, TheKeyOfTheHashReachesNoOutput) {
+  const auto trace_with_key = [](uint64_t random) {
+    storage::HashKey key;
+    for (uint8_t& byte : key) byte = static_cast<uint8_t>(cluster::NextRandom(random));
+    storage::UseHashKey(key);
+    return RunQuietly({.seed = 7, .nodes = 5}).trace;
+  };
+  EXPECT_EQ(trace_with_key(1), trace_with_key(2));
 }
 
 TEST(World, EveryPropertyHoldsOnOneNode) {

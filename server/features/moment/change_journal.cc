@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "cluster/base/byte_fields.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -13,7 +14,7 @@ constexpr size_t kRecentEntries = 1 << 15;  // fits into the processor's cache
 
 void ChangeJournal::Note(std::string_view store_key) {
   if (!is_on()) return;
-  const uint64_t hash = std::hash<std::string_view>()(store_key);
+  const uint64_t hash = storage::KeyedHash(store_key);
   const auto tag = static_cast<uint16_t>(hash >> 48 | 1);
   const cluster::Partition partition = cluster::PartitionOf(cluster::SlotIn(store_key));
   List& list = lists_[partition];

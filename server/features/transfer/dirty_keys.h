@@ -36,10 +36,10 @@ class DirtyKeys {
 
  private:
   size_t bytes_per_us_;
-  boost::unordered_set<StoredKey> keys_;
+  boost::unordered_set<StoredKey, KeyHash> keys_;
   std::deque<const StoredKey*> order_;
   std::multimap<int64_t, const StoredKey*> resting_;  // by the end of their rest
-  boost::unordered_flat_map<StoredKey, int64_t> rest_ends_us_;
+  boost::unordered_flat_map<StoredKey, int64_t, KeyHash> rest_ends_us_;
   size_t sweep_at_ = 0;  // size of rest_ends_us_
   size_t round_ = 16;    // keys
 };

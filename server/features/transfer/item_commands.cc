@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/features/transfer/talk.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -23,13 +24,15 @@ struct NamedChanges {
 NamedChanges ChangesByName(ChangedRuns runs) {
   NamedChanges changes;
   for (const ChangedRun& run : runs) {
-    std::unordered_map<std::string_view, uint64_t> left;
+    std::unordered_map<std::string_view, uint64_t, storage::NameHash> left;
     for (const ChangedRun::Known& each : run.before) left.emplace(each.name, each.digest);
     for (const ChangedRun::Present& each : run.after) {
       const auto known = left.extract(each.name);
       if (!known || known.mapped() != each.digest) changes.written.push_back(each.item());
     }
-    for (const auto& [name, digest] : left) changes.removed.push_back(name);
+    for (const ChangedRun::Known& each : run.before) {
+      if (left.erase(each.name) != 0) changes.removed.push_back(each.name);
+    }
   }
   return changes;
 }

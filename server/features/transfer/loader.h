@@ -128,7 +128,7 @@ class Loader {
   std::set<StoredKey> wanted_;
   WriteQueue queue_;
   // The expiry that each key got last, which it may have lost since. 0: the key was left out.
-  boost::unordered_flat_map<StoredKey, int64_t> expiries_;
+  boost::unordered_flat_map<StoredKey, int64_t, KeyHash> expiries_;
   KeyMap<std::map<std::string, int64_t, std::less<>>> field_expiries_;  // the same of fields
   std::vector<std::pair<StoredKey, int64_t>> put_off_;                  // during Finish
 };

@@ -4,9 +4,8 @@
 #include <bit>
 #include <utility>
 
-#include <xxhash.h>
-
 #include "cluster/base/byte_fields.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 namespace {
@@ -14,8 +13,8 @@ namespace {
 uint64_t DigestOfItem(const cluster::Item& item) {
   const uint64_t numbers[] = {std::bit_cast<uint64_t>(item.score),
                               static_cast<uint64_t>(item.expire_at)};
-  return XXH3_64bits_withSeed(item.value.data(), item.value.size(),
-                              XXH3_64bits(numbers, sizeof(numbers)));
+  return storage::KeyedHash(item.value) ^
+         std::rotl(storage::KeyedHash({reinterpret_cast<const char*>(numbers), sizeof(numbers)}), 1);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ void Tally::LeaveOut(std::string what, const std::string& first) {
 }
 
 void Tally::LeaveOutKey(std::string_view type, const StoredKey& key) {
-  if (left_out_keys_.insert(boost::hash<StoredKey>()(key)).second)
+  if (left_out_keys_.insert(KeyHash()(key)).second)
     LeaveOut("keys_" + std::string(type), NameOfKey(key.first, key.second));
 }
 

@@ -110,7 +110,7 @@ class WriteQueue {
   bool takes_all_doubts_;
   std::optional<int> owners_;  // in a cluster
   std::vector<Sent> gathered_;
-  boost::unordered_flat_map<StoredKey, size_t> open_groups_;  // their places in gathered_
+  boost::unordered_flat_map<StoredKey, size_t, KeyHash> open_groups_;  // their places in gathered_
   std::string requests_;
   IncomingReplies replies_;
   size_t group_replies_ = 0;  // that the first of sent_ has had

@@ -57,8 +57,8 @@ TEST(PfCount, FollowsEachChangeOfItsKeys) {
 TEST(PfCount, TakesTheEstimateOfTheSameBytesFromTheCache) {
   std::string bytes = cluster::hyperloglog::Empty();
   const std::optional<cluster::Value> values[] = {cluster::Value{.bytes = bytes}};
-  EstimateCache estimates(1);
-  estimates.Put(estimates.DigestOf(values), 42);
+  EstimateCache estimates;
+  estimates.Put(EstimateCache::DigestOf(values), 42);
   std::string text;
   resp::ReplyWriter reply(text, resp::Protocol::kResp2);
   OpOutput out{.changes = {}, .reply = reply};
