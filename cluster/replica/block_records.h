@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "cluster/record/block_record.h"
-#include "storage/engine.h"
 #include "cluster/record/key_hash.h"
+#include "storage/engine.h"
 
 namespace cartwheel::cluster {
 

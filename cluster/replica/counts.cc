@@ -1,5 +1,7 @@
 #include "cluster/replica/counts.h"
 
+#include <algorithm>
+
 #include <xxhash.h>
 
 #include "cluster/base/encoding.h"
@@ -19,16 +21,18 @@ uint32_t ChecksumOfCounts(const char* bytes) {
 bool DiffersOnlyInFormat(std::string_view bytes) {
   if (bytes.size() != kCountsBytes) return false;
   std::string mended(bytes);
-  mended[0] = static_cast<char>(kCountsFormat);
-  return LoadLittle<4>(mended.data() + kCountsChecksumAt) == ChecksumOfCounts(mended.data());
+  return std::ranges::any_of(std::array{kCountsFormat, kCountsOfNewFormats}, [&](uint8_t format) {
+    mended[0] = static_cast<char>(format);
+    return LoadLittle<4>(mended.data() + kCountsChecksumAt) == ChecksumOfCounts(mended.data());
+  });
 }
 
 }  // namespace
 
-void EncodeCounts(const DatabaseCounts& counts, std::string& out) {
+void EncodeCounts(const DatabaseCounts& counts, std::string& out, uint8_t format) {
   out.resize(kCountsBytes);
   char* at = out.data();
-  *at++ = static_cast<char>(kCountsFormat);
+  *at++ = static_cast<char>(format);
   for (const Counts& database : counts) {
     StoreLittle<kCountBytes>(database.keys, at);
     StoreLittle<kCountBytes>(database.expires, at + kCountBytes);
@@ -41,9 +45,9 @@ std::expected<DatabaseCounts, CountsFault> DecodeCounts(std::string_view bytes) 
   if (bytes.empty()) return std::unexpected(CountsFault::kDamaged);
   // Before all else, as a later format may have another length. Format 0 never existed.
   const auto format = static_cast<uint8_t>(bytes[0]);
-  if (format > kCountsFormat && !DiffersOnlyInFormat(bytes))
+  if (format > kCountsOfNewFormats && !DiffersOnlyInFormat(bytes))
     return std::unexpected(CountsFault::kNewerFormat);
-  if (format != kCountsFormat || bytes.size() != kCountsBytes ||
+  if (format == 0 || format > kCountsOfNewFormats || bytes.size() != kCountsBytes ||
       LoadLittle<4>(bytes.data() + kCountsChecksumAt) != ChecksumOfCounts(bytes.data())) {
     return std::unexpected(CountsFault::kDamaged);
   }

@@ -15,6 +15,8 @@
 namespace cartwheel::cluster {
 
 inline constexpr uint8_t kCountsFormat = 1;
+// The same bytes, in a store that release 0.4 must not open (new_formats.h).
+inline constexpr uint8_t kCountsOfNewFormats = 2;
 inline constexpr std::string_view kCountsKey = "counts";  // of the engine's own keyspace
 
 struct Counts {
@@ -34,7 +36,7 @@ using DatabaseCounts = std::array<Counts, kMaxDatabases>;
 enum class CountsFault : uint8_t { kNewerFormat, kDamaged };
 
 // Overwrites `out`, whose capacity is reused.
-void EncodeCounts(const DatabaseCounts& counts, std::string& out);
+void EncodeCounts(const DatabaseCounts& counts, std::string& out, uint8_t format = kCountsFormat);
 
 // Never trusts the bytes.
 std::expected<DatabaseCounts, CountsFault> DecodeCounts(std::string_view bytes);

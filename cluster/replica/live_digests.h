@@ -1,8 +1,8 @@
 // Remembers DigestOfLive (merkle_tree.h) of the small collections that were written last, so that
 // the next write of one need not read the dot of each item.
 //
-// A digest is found by a keyed hash of the bytes that it was worked out from. So it is never out of date,
-// however else the record changes.
+// A digest is found by a keyed hash of the bytes that it was worked out from. So it is never out of
+// date, however else the record changes.
 #pragma once
 
 #include <cstdint>

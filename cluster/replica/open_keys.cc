@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "cluster/base/byte_fields.h"
+#include "cluster/record/key_hash.h"
 #include "cluster/record/store_key.h"
 #include "storage/check.h"
-#include "cluster/record/key_hash.h"
 
 namespace cartwheel::cluster {
 

@@ -6,6 +6,7 @@
 #include "cluster/record/delta.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/hlc.h"
+#include "cluster/record/new_formats.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/shown_value.h"
@@ -67,7 +68,9 @@ RecordStore::RecordStore(storage::Engine& engine, const DatabaseCounts& counts, 
       vnodes_(Vnodes::Load(engine, actor_seed, damage)),
       ownership_(ownership),
       counts_(counts),
-      committed_counts_(counts) {}
+      committed_counts_(counts),
+      has_new_formats_(
+          engine.Get(Keyspace::kMeta, kCountsKey).value_or("").starts_with(kCountsOfNewFormats)) {}
 
 bool RecordStore::IsComplete(Partition partition) const {
   return ownership_.alone || !ownership_.Owns(partition) || !vnodes_.IsRebuilding(partition) ||
@@ -229,6 +232,7 @@ bool RecordStore::EditItems(StoredRecord& record, std::span<const Dot> dropped,
   storage::Check(record.items_bytes_before == 0, "packed items are edited once");
   const Partition partition = record.partition();
   record.unchanged.clear();
+  NoteFormats(puts);
   const auto packed = Edit(record.packed, dropped, near, puts, vnodes_.ActorsOf(partition), edited_,
                            &record.unchanged);
   if (!packed || packed->empty()) return false;
@@ -262,6 +266,8 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   open_keys_.BeforeChange(*engine_, record.store_key);
   const bool is_packed = !record.packed.empty();
   if (!is_packed) DropExpired(record.container, now_ms);
+  if (const Elements& elements = record.container.elements; !elements.empty())
+    NoteFormats({elements.data(), elements.size()});
   const Partition partition = record.partition();
   if (trees_.Follows(partition)) NoteChange(record, DigestNow(record));
   ActorTable& actors = vnodes_.ActorsOf(partition);
@@ -397,6 +403,11 @@ void RecordStore::EraseContext(std::string_view store_key, size_t bytes) {
   CountBytes(PartitionOf(SlotIn(store_key)), bytes, /*is_tombstone=*/true, -1);
 }
 
+void RecordStore::NoteFormats(std::span<const Element> elements) {
+  if (has_new_formats_ || std::ranges::none_of(elements, HasNewFormat)) return;
+  has_new_formats_ = counts_due_ = true;
+}
+
 void RecordStore::NoteChange(const StoredRecord& record, RecordDigest after) {
   const Partition partition = record.partition();
   if (trees_.Follows(partition)) {
@@ -504,7 +515,7 @@ void RecordStore::EraseAll() {
 // fails.
 void RecordStore::StageCounts() {
   if (!counts_due_ && (!counts_touched_ || counts_ == committed_counts_)) return;
-  EncodeCounts(counts_, bytes_);
+  EncodeCounts(counts_, bytes_, has_new_formats_ ? kCountsOfNewFormats : kCountsFormat);
   counts_due_ ? engine_->PutRemains(Keyspace::kMeta, kCountsKey, bytes_)
               : engine_->Put(Keyspace::kMeta, kCountsKey, bytes_);
 }

@@ -255,6 +255,7 @@ class RecordStore {
   void Put(const StoredRecord& record, bool is_live);
   size_t NoteSaved(StoredRecord& record, bool is_live, size_t record_bytes);
   void PutEdited(const StoredRecord& record);
+  void NoteFormats(std::span<const Element> elements);
   void NoteChange(const StoredRecord& record, RecordDigest after);
   void MoveExpiry(const StoredRecord& record, ExpireAt to);
   void MoveFieldsDue(const StoredRecord& record, ExpireAt to);
@@ -280,6 +281,7 @@ class RecordStore {
   // Whether the counts must be stored even if they have not changed. A store that has records but
   // no stored counts looks damaged at the next start, even if all its records are tombstones.
   bool counts_due_ = false;
+  bool has_new_formats_;  // see new_formats.h
   int64_t clock_lag_ms_ = 0;
 
   Volume volume_;

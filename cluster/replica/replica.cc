@@ -10,8 +10,8 @@
 #include "cluster/replica/key_writer.h"
 #include "cluster/replica/salvage.h"
 #include "storage/check.h"
-#include "storage/mutation.h"
 #include "storage/keyed_hash.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::cluster {
 namespace {

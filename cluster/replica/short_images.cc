@@ -10,8 +10,8 @@
 
 #include "cluster/base/byte_fields.h"
 #include "cluster/record/store_key.h"
-#include "storage/splicing.h"
 #include "storage/keyed_hash.h"
+#include "storage/splicing.h"
 
 namespace cartwheel::cluster {
 namespace {

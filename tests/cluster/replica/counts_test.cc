@@ -54,7 +54,7 @@ TEST(Counts, EveryOtherLengthIsFound) {
 }
 
 TEST(Counts, ALaterFormatIsToldFromDamage) {
-  EXPECT_EQ(DecodeCounts("\x02 whatever").error(), CountsFault::kNewerFormat);
+  EXPECT_EQ(DecodeCounts("\x03 whatever").error(), CountsFault::kNewerFormat);
   EXPECT_EQ(DecodeCounts(std::string(261, '\0')).error(), CountsFault::kDamaged);
 }
 
