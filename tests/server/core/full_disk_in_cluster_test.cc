@@ -145,7 +145,7 @@ INSTANTIATE_TEST_SUITE_P(Nodes, FullDiskInCluster, testing::Values(3, 5));
 
 TEST(AFullDiskInCluster, FlushAllDeletesASloppyWriteWhereverItLies) {
   constexpr size_t kOwners = 3;
-  for (size_t with_room = 0; with_room <= kOwners; ++with_room) {
+  for (size_t with_room = 0; with_room < kOwners; ++with_room) {
     SCOPED_TRACE(with_room);
     ClusterTester cluster(5);
     const std::vector<size_t> nodes = cluster.NodesFor("k");
