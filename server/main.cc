@@ -49,8 +49,8 @@
 #include "server/text/version.h"
 #include "storage/birthmark.h"
 #include "storage/durable_engine.h"
-#include "storage/memory_engine.h"
 #include "storage/keyed_hash.h"
+#include "storage/memory_engine.h"
 
 namespace cartwheel::server {
 namespace {

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "storage/entry.h"
-#include "storage/lazy_memory.h"
 #include "storage/keyed_hash.h"
+#include "storage/lazy_memory.h"
 
 namespace cartwheel::storage {
 

@@ -71,7 +71,8 @@ class VersionTable {
   Tree::iterator Erase(Tree::iterator key);
 
   Tree tree_;
-  std::unordered_map<std::string_view, Tree::iterator, NameHash> index_;  // views of the tree's keys
+  std::unordered_map<std::string_view, Tree::iterator, NameHash>
+      index_;  // views of the tree's keys
   uint64_t bytes_ = 0;
   uint64_t live_bytes_ = 0;
 };

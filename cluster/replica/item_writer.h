@@ -58,7 +58,7 @@ class ItemWriter {
     bool is_late = false;
   };
   void ChangePages(LargeCollection& large, const ElementsChange& change, const Terms& terms);
-  // Adds items to a draft, the hidden items of an unfinished COPY, RENAME or MOVE. A new draft
+  // Adds items to a draft, the hidden items of an unfinished write in slices. A new draft
   // begins at the last dot that was minted.
   void AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now);
   // These three remove items, but never those of a draft. RemoveIf removes the items whose dots

@@ -403,7 +403,7 @@ bool KeyWriter::SendsInPlace(const ElementsChange& change) {
   return effect_.is_in_place;
 }
 
-// Adds items to a draft, which holds the hidden items of an unfinished COPY, RENAME or MOVE. A new
+// Adds items to a draft, which holds the hidden items of an unfinished write in slices. A new
 // draft begins with a dot that belongs to no item. When the root later lists that dot as cleared,
 // the draft ends and its items become visible (docs/versions.md: R15).
 void KeyWriter::WriteDraft(const ElementsChange& items) {

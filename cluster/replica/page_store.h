@@ -8,7 +8,7 @@
 // restart. Until the sweep ends, the directory's counts are not reliable.
 //
 // A root also names items that are stored, but neither shown nor counted: those of a draft (an
-// unfinished COPY, RENAME or MOVE) and those of a hidden era (eras.h). These keys list sweeps and
+// unfinished write in slices) and those of a hidden era (eras.h). These keys list sweeps and
 // drafts:
 //
 //   "sweep" store key of the root  (in the keyspace kMeta, without a value)
@@ -62,6 +62,7 @@ class PageStore {
 
   // Whether any key in the store may have pages. If this is false, no key has pages.
   bool has_any() const { return has_any_; }
+  void ExpectAny() { has_any_ = true; }
   // Returns the collection of this root, and loads it into memory if it is not there yet. `root`
   // must have Paging. `is_new` says that the record has only now become a root.
   LargeCollection& Open(const StoredRecord& root, bool is_new = false);

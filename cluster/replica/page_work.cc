@@ -14,12 +14,22 @@ Survey& SurveyFor(LargeCollection& large, Needs needs) {
 
 }  // namespace
 
+// Commands look for holds only in a store that may have pages.
 PageWork::Hold::Hold(PageWork& work, const KeyRef& ref)
-    : work_(work), held_(work.held_.insert(work.StoreKeyOf(ref))) {}
+    : work_(work), held_(work.held_.emplace(work.StoreKeyOf(ref), false)) {
+  work.pages_.ExpectAny();
+}
 
 PageWork::Hold::~Hold() {
   work_.held_.erase(held_);
   work_.has_progress_ |= std::exchange(work_.is_hold_awaited_, false);
+}
+
+void PageWork::CancelHolds(const std::function<bool(const KeyRef&)>& is_chosen) {
+  for (auto& [store_key, is_cancelled] : held_) {
+    const StoreKeyParts parts = *DecodeStoreKey(store_key);
+    is_cancelled = is_cancelled || is_chosen({parts.database, parts.key});
+  }
 }
 
 const std::string& PageWork::StoreKeyOf(const KeyRef& ref) {
@@ -90,8 +100,8 @@ bool PageWork::has_work() const {
          pages_.open().has_garbage() || NextDrafted() != nullptr;
 }
 
-// Returns the store key of a root that may have drafts and has no Hold, so that no COPY, RENAME or
-// MOVE is still writing to it. Returns nullptr if there is no such root.
+// Returns the store key of a root that may have drafts and has no Hold, so that no command is still
+// writing to it. Returns nullptr if there is no such root.
 const std::string* PageWork::NextDrafted() const {
   const auto& drafted = pages_.drafted();
   const auto next =

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -27,13 +28,16 @@ class PageWork {
     Hold(const Hold&) = delete;
     Hold& operator=(const Hold&) = delete;
 
+    // If so, its command must write no more.
+    bool is_cancelled() const { return held_->second; }
+
    private:
     PageWork& work_;
-    std::multiset<std::string, std::less<>>::iterator held_;
+    std::multimap<std::string, bool, std::less<>>::iterator held_;
   };
   bool IsHeld(const KeyRef& ref) { return !held_.empty() && held_.contains(StoreKeyOf(ref)); }
   bool IsSwept(const KeyRef& ref) { return pages_.has_sweeps() && pages_.IsSwept(StoreKeyOf(ref)); }
-  bool has_holds() const { return !held_.empty(); }
+  void CancelHolds(const std::function<bool(const KeyRef&)>& is_chosen);
   // Whether any key has a Hold, or a sweep that is under way.
   bool is_busy() const { return !held_.empty() || pages_.has_sweeps(); }
 
@@ -55,6 +59,8 @@ class PageWork {
   // Returns whether a sweep, a survey or a Hold that commands may wait for has ended since the last
   // call.
   bool TakeProgress();
+  // Makes its next call return true.
+  void NoteProgress() { has_progress_ = true; }
 
  private:
   const std::string& StoreKeyOf(const KeyRef& ref);
@@ -62,7 +68,7 @@ class PageWork {
   bool Advance(LargeCollection& large, Needs needs);
 
   PageStore& pages_;
-  std::multiset<std::string, std::less<>> held_;
+  std::multimap<std::string, bool, std::less<>> held_;  // true if the Hold is cancelled
   std::set<std::pair<std::string, Needs>> surveys_;
   std::set<std::string> awaited_sweeps_;
   bool is_hold_awaited_ = false;

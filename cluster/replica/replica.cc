@@ -259,6 +259,7 @@ const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, 
 // ---- whole databases
 
 void Replica::Flush(Database database) {
+  page_work_->CancelHolds([database](const KeyRef& ref) { return ref.database == database; });
   const bool is_all = records_->EraseDatabase(database, pages_->has_any());
   pages_->ForgetDatabase(is_all ? std::nullopt : std::optional(database));
   if (is_all) hints_->Clear();
@@ -266,6 +267,7 @@ void Replica::Flush(Database database) {
 }
 
 void Replica::FlushAll() {
+  page_work_->CancelHolds([](const KeyRef&) { return true; });
   records_->EraseAll();
   pages_->ForgetDatabase(std::nullopt);
   hints_->Clear();

@@ -27,7 +27,7 @@ enum class CallStage : uint8_t {
   kRun,         // runs its operation on this node's replica
   kBlockIsReady,
   kBlockRuns,
-  kWriteSlice,  // writes one slice of the copy of a large collection
+  kWriteSlice,  // writes one slice of a large collection
   kAwaitsSlice,
   kHasWritten,  // has ended; its reply waits in PendingWrites until other nodes have its writes
   kHasReply,    // has ended; its reply is handed on at once

@@ -48,10 +48,10 @@ class Calls {
   // Call before the session is destroyed. Its commands that have begun go on, without a reply.
   virtual void Forget(const Session& session) = 0;
 
-  // Whether a COPY, RENAME or MOVE of a large collection is unfinished. Each call of WorkOnCopy
+  // Whether a sliced write (sliced_write.h) is unfinished. Each call of WriteSlice
   // does one slice of that work.
-  virtual bool has_copies() const = 0;
-  virtual void WorkOnCopy(Now now) = 0;
+  virtual bool has_slices() const = 0;
+  virtual void WriteSlice(Now now) = 0;
   // Call when work on large collections (page_work.h) has ended, so that waiting commands go on.
   virtual void OnPagesReady() = 0;
   // Call when the Reaper has found an expired collection in this node's replica. If this node

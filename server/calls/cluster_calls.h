@@ -58,12 +58,12 @@ class ClusterCalls final : public Calls {
   void DeleteExpiredFields(const cluster::FieldReaper::Expired& expired, Now now) override {
     expiries_.DeleteFields(expired, driver_.TimeOf(now));
   }
-  // ServeBlocked and WorkOnCopy do nothing here: TakeReplies does both jobs.
+  // ServeBlocked and WriteSlice do nothing here: TakeReplies does both jobs.
   void ServeBlocked(Now /*now*/) override {}
   bool Unblock(const Session& session, std::string_view error) override;
   void Forget(const Session& session) override;
-  bool has_copies() const override { return false; }
-  void WorkOnCopy(Now /*now*/) override {}
+  bool has_slices() const override { return false; }
+  void WriteSlice(Now /*now*/) override {}
   void OnPagesReady() override { coordinator_.OnPagesReady(); }
   void DeleteExpired(const cluster::Reaper::ExpiredCollection& expired, Now now) override {
     expiries_.Delete(expired, driver_.TimeOf(now));

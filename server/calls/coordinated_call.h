@@ -92,7 +92,7 @@ struct CallProgress {
   std::unique_ptr<StepHead> step;               // if the call is a step of a spanning block
   int64_t met_block_ms = 0;  // when the call first found a hold or an intent in its way
   CallReads reads;
-  std::unique_ptr<SlicedCopy> copy;
+  std::unique_ptr<SlicedWrite> sliced;
   CallResult result;
   size_t reply_bytes = 0;  // of `result` when that went to PendingWrites
   bool has_passed_intent = false;

@@ -284,7 +284,7 @@ bool Coordinator::Resume(cluster::Time now) {
   for (const CallId id : resumed) {
     CoordinatedCall& call = calls_.at(id);
     call.reads.failure.reset();
-    Advance(call, call.copy != nullptr ? CallStage::kWriteSlice : CallStage::kStart, now);
+    Advance(call, call.sliced != nullptr ? CallStage::kWriteSlice : CallStage::kStart, now);
   }
   return !resumed.empty();
 }

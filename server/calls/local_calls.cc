@@ -46,9 +46,10 @@ void LocalCalls::Run(Session& session, const Command& command, Args args, Now no
       request_, {}, {.now = TimeOf(now), .may_block = may_wait, .may_slice = may_wait}, reply);
   if (outcome.blocks) {
     Block(session, now);
-  } else if (outcome.copy != nullptr) {
-    copies_.push_back({std::move(outcome.copy), session.id, session.replies.Take(begin),
-                       session.AsksForDisk(command)});
+  } else if (outcome.sliced != nullptr) {
+    auto request = session.input.Keep(outcome.sliced->source().unread);
+    sliced_.push_back({std::move(outcome.sliced), std::move(request), session.id,
+                       session.replies.Take(begin), session.AsksForDisk(command)});
     clients_.Hold(session, AwaitsWork{session.ReserveReply().reply});
   }
 }
@@ -116,8 +117,7 @@ void LocalCalls::Block(Session& session, Now now) {
 void LocalCalls::ServeBlocked(Now now) {
   while (const auto key = clients_.changed_keys().Take()) {
     const cluster::KeyRef ref{key->first, key->second};
-    // Skips a key while a COPY, RENAME or MOVE of a large collection holds it. The last write of
-    // that copy reports the key as changed again.
+    // Skips a key while a sliced write holds it. The last slice reports the key as changed again.
     if (replica_.page_work().IsHeld(ref)) continue;
     cluster::Loaded loaded;
     for (AwaitedKeys::Client client;;) {
@@ -152,23 +152,24 @@ void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, Now no
   clients_.tracking().NoteServed(session, command);
 }
 
-// ---- large copies
+// ---- sliced writes
 
-void LocalCalls::WorkOnCopy(Now now) {
-  CopyUnderWay next = std::move(copies_.front());
-  copies_.pop_front();
-  if (!next.copy->MustWait()) {
-    for (const auto& [key, change] : next.copy->Next(now.unix_ms()))
-      executor_.WriteAlone(next.copy->ref(key), change, now.unix_ms());
+void LocalCalls::WriteSlice(Now now) {
+  WriteUnderWay next = std::move(sliced_.front());
+  sliced_.pop_front();
+  if (!next.write->MustWait()) {
+    for (const auto& [key, change] : next.write->Next(now.unix_ms()))
+      executor_.WriteAlone(next.write->ref(key), change, now.unix_ms());
   }
-  next.copy->is_over() ? EndCopy(std::move(next), now) : copies_.push_back(std::move(next));
+  next.write->is_over() ? EndSlices(std::move(next), now) : sliced_.push_back(std::move(next));
 }
 
-void LocalCalls::EndCopy(CopyUnderWay ended, Now now) {
+void LocalCalls::EndSlices(WriteUnderWay ended, Now now) {
   if (ended.asks_for_disk) replica_.SyncNextCommit();
-  if (ended.copy->has_failed()) ended.reply = ErrorReply(kCopyFailed).bytes;
-  if (!ended.copy->has_failed()) executor_.Announce(std::move(ended.copy->notices()));
-  ended.copy.reset();  // releases the keys that the copy holds
+  const std::optional<Reply>& failure = ended.write->failure();
+  failure ? void(ended.reply = failure->bytes)
+          : executor_.Announce(std::move(ended.write->notices()));
+  ended.write.reset();  // releases the keys that it holds
   ServeBlocked(now);
   Session* const session = clients_.Find(ended.session);
   if (session != nullptr && session->Is<AwaitsWork>())

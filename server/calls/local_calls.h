@@ -41,15 +41,16 @@ class LocalCalls final : public Calls {
   int64_t NextDeadline() const override { return clients_.awaited_keys().NextDeadline(); }
   bool Unblock(const Session& /*session*/, std::string_view /*error*/) override { return false; }
   void Forget(const Session& /*session*/) override {}
-  bool has_copies() const override { return !copies_.empty(); }
-  void WorkOnCopy(Now now) override;
+  bool has_slices() const override { return !sliced_.empty(); }
+  void WriteSlice(Now now) override;
   void OnPagesReady() override {}
   // Does nothing: on a node without peers the Reaper removes an expired collection itself.
   void DeleteExpired(const cluster::Reaper::ExpiredCollection& /*expired*/, Now /*now*/) override {}
 
  private:
-  struct CopyUnderWay {
-    std::unique_ptr<SlicedCopy> copy;
+  struct WriteUnderWay {
+    std::unique_ptr<SlicedWrite> write;
+    std::shared_ptr<std::string> request;  // has what the source has yet to read
     SessionId session = 0;
     std::string reply;
     bool asks_for_disk = false;
@@ -58,14 +59,14 @@ class LocalCalls final : public Calls {
   bool MustAwaitPages(const Session& session, const Command& command, Args args);
   void Block(Session& session, Now now);
   void TryToServe(Session& session, const cluster::KeyRef& ref, Now now);
-  void EndCopy(CopyUnderWay ended, Now now);
+  void EndSlices(WriteUnderWay ended, Now now);
 
   cluster::Replica& replica_;
   Executor& executor_;
   Clients& clients_;
   Telemetry& telemetry_;
   uint64_t random_state_;
-  std::deque<CopyUnderWay> copies_;
+  std::deque<WriteUnderWay> sliced_;
   OperationRequest request_;         // scratch, reused
   std::vector<size_t> key_indexes_;  // scratch, reused
 };

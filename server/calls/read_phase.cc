@@ -391,7 +391,7 @@ std::optional<CallStage> ReadPhase::CheckOutcome(CoordinatedCall& call, cluster:
     return next;
 
   if (reads.failure) {
-    // While a COPY, RENAME or MOVE of a large collection holds a key, this replica takes no pages
+    // While a sliced write holds a key, this replica takes no pages
     // of the key from other owners. The read may have failed for that reason, so the call waits.
     if (parts_.queue.MustWaitForWork(call)) return CallStage::kParked;
     return call.Fail(DescribeFailedRead(*reads.failure, node_.in_cluster()));

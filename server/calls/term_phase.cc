@@ -129,7 +129,7 @@ CallStage TermPhase::TowardsHolder(CoordinatedCall& call, cluster::NodeId next, 
     call.ordering = Ordering::kMerges;
     return CallStage::kStart;
   }
-  if (call.copy != nullptr) return call.Fail(kCopyFailed);
+  if (call.sliced != nullptr) return call.Fail(ErrorReply(kSlicesGivenUp));
   if (call.options.follows_in != cluster::kNoTerm) return call.Fail(ErrorReply(kOvertakes));
   if (call.options.relays == cluster::Forward::kMostRelays)
     return call.Fail(ErrorReply(kNoDecider));
@@ -167,7 +167,7 @@ CallStage TermPhase::ReadInHome(CoordinatedCall& call) {
 
 CallStage TermPhase::WithoutMajority(CoordinatedCall& call, const cluster::Way& way,
                                      cluster::Time now) {
-  if (call.copy != nullptr) return call.Fail(kCopyFailed);
+  if (call.sliced != nullptr) return call.Fail(ErrorReply(kSlicesGivenUp));
   CallCounts& counts = parts_.counts;
   if (!call.options.is_exact)
     return BecomeSloppy(call, kNoMajority, counts.sloppy_without_majority);
@@ -243,7 +243,7 @@ CallStage TermPhase::OnHasTerm(CoordinatedCall& call, cluster::Time now) {
     LeaveTerm(call);
     return Wait(call, now);
   }
-  if (call.copy != nullptr) return CallStage::kWriteSlice;
+  if (call.sliced != nullptr) return CallStage::kWriteSlice;
   if (!call.only_reads() && parts_.quiet.HoldsDecisions(now)) return parts_.quiet.Hold(call);
   for (size_t key = 0; key < call.request.keys.size(); ++key) {
     if (!IsLogged(call, key) || !parts_.freshness.NeedsNoRead(call, key)) return CallStage::kRead;

@@ -35,7 +35,7 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   if (const auto next = CheckBeforeRun(call, now)) return *next;
   const RunOptions options{.now = now,
                            .only_plans = true,
-                           .may_slice = store_.pages().has_any() && !store_.is_alone(),
+                           .may_slice = !store_.is_alone(),
                            .decision = call.ordering == Ordering::kLinearizable
                                            ? parts_.terms.DrawDecision(call, 0)
                                            : cluster::Decision(),
@@ -57,17 +57,17 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   if (ResetsCountSloppily(call, plan)) return call.Fail(ErrorReply(kNoMajority));
   if (outcome.is_unreadable) return call.Finish(false);
   if (outcome.wants_more_keys) return CallStage::kRead;
-  call.copy = std::move(outcome.copy);
+  call.sliced = std::move(outcome.sliced);
   // An SADD that finds its member writes nothing, so it is correct only if the member really
   // exists. If fewer than R owners have answered, such a command reads once more, and the empty
   // answers of stand-ins then do not count (docs/versions.md: R14).
-  if (call.copy == nullptr && plan.empty() && call.reads.is_sloppy &&
+  if (call.sliced == nullptr && plan.empty() && call.reads.is_sloppy &&
       call.command->HasFlag(kDenyOom) && !std::exchange(call.reads.needs_knowledge, true)) {
     call.result.reply = {};
     return CallStage::kRead;
   }
   parts_.queue.NoteHasRun(call);
-  if (call.copy != nullptr) return CallStage::kWriteSlice;
+  if (call.sliced != nullptr) return CallStage::kWriteSlice;
   call.has_changed_keys = !plan.empty();
   AddExpiries(call, plan, now);
   if (plan.empty() && IsLikeLocalRead(call, outcome, now)) {
@@ -147,24 +147,28 @@ CallStage WritePhase::WriteBlock(CoordinatedCall& call, std::span<const KeyView:
 }
 
 CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
-  storage::Check(call.copy != nullptr, "only a copy has slices");
-  if (call.copy->MustWait()) return CallStage::kParked;
+  storage::Check(call.sliced != nullptr, "the call has slices");
+  if (call.sliced->MustWait()) return CallStage::kParked;
   if (!parts_.terms.HoldsTerm(call)) {
     call.under_term->until_us = parts_.terms.EndOfWait(call, now);
     return CallStage::kAskForTerm;
   }
-  const SlicedCopy::Slice slice = call.copy->Next(now.unix_ms);
+  const SlicedWrite::Slice slice = call.sliced->Next(now.unix_ms);
+  if (slice.empty() && !call.sliced->is_over()) {
+    store_.page_work().NoteProgress();  // so the call goes on in the next turn
+    return CallStage::kParked;
+  }
   Plan plan;
   for (const auto& [key, change] : slice) plan.push_back({key, std::span(&change, 1)});
-  const bool is_done = call.copy->is_over() && !call.copy->has_failed();
+  const bool is_done = call.sliced->is_over() && !call.sliced->failure();
   call.has_changed_keys = true;
-  return Write(call, plan, {}, is_done ? call.copy->notices() : Notices(), now);
+  return Write(call, plan, {}, is_done ? call.sliced->notices() : Notices(), now);
 }
 
 CallStage WritePhase::OnWritesDone(CoordinatedCall& call, bool uncommitted) {
-  if (call.copy != nullptr && call.copy->has_failed()) return call.Fail(kCopyFailed);
-  return call.copy == nullptr || call.copy->is_over() ? call.Finish(uncommitted)
-                                                      : CallStage::kWriteSlice;
+  if (call.sliced != nullptr && call.sliced->failure()) return call.Fail(*call.sliced->failure());
+  return call.sliced == nullptr || call.sliced->is_over() ? call.Finish(uncommitted)
+                                                          : CallStage::kWriteSlice;
 }
 
 // Adds a probe to a call under a term that writes nothing to its team's log. Even such a reply is
@@ -324,7 +328,7 @@ CallStage WritePhase::AwaitWrites(CoordinatedCall& call, PendingWrites::Call& pe
   pending.changes = call.has_changed_keys;
   call.reply_bytes = call.result.reply.bytes.size();
   pending.result = std::move(call.result);  // the call keeps its origin
-  if (call.copy != nullptr) {
+  if (call.sliced != nullptr) {
     pending.goes_on = call.id;
     return CallStage::kAwaitsSlice;
   }
@@ -342,7 +346,7 @@ void WritePhase::Make(CoordinatedCall& call, const Planned& planned,
   }
 
   if (planned.is_expiry) return executor_.Expire(ref, options, effect_);
-  if (IsBlock(*call.command) || call.copy != nullptr) {
+  if (IsBlock(*call.command) || call.sliced != nullptr) {
     options.seen = planned.seen;
     return executor_.Write(ref, planned.changes, options, effect_);
   }

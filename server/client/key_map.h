@@ -8,8 +8,8 @@
 #include <tuple>
 #include <utility>
 
-#include "cluster/record/value.h"
 #include "cluster/record/key_hash.h"
+#include "cluster/record/value.h"
 
 namespace cartwheel::server {
 

@@ -36,7 +36,7 @@ struct Blocked {
   std::string at_timeout;         // the reply to send at the timeout
   std::vector<StoredKey> keys{};  // in whose queues the client stands (awaited_keys.h)
 };
-// The client waits for its copy of a large collection, or its paused script, to finish here.
+// The client waits for its sliced write, or its paused script, to finish here.
 struct AwaitsWork {
   ReplyId reply = kNoReply;
 };

@@ -132,6 +132,7 @@ void Dispatcher::ResumeInput(Session& session, Now now) {
   if (session.closing()) return;
   parts_.clients.Touch(session);
   session.input.Consume(RunRequests(session, session.input.bytes(), now));
+  session.input.Expect(session.parser.bytes_needed());
   if (!session.input_ended) return;
   if (session.held_back()) return EndIfBlocked(session, now);
   if (session.replies.awaited() == 0) parts_.clients.Close(session, "", true);

@@ -54,6 +54,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, FeatureBuilder b
       features_(build_features(*this, PartsOfCore(), turn_, now)),
       parts_{PartsOfCore(), features_->parts()} {
   executor_.TellEvents(clients_.notifications());
+  executor_.UseStopwatch(telemetry_.stopwatch());
   ConfigurePages(options_.config, replica_);
 }
 

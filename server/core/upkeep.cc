@@ -72,7 +72,7 @@ void Upkeep::ShareMemory(Now now) {
 // Returns when the next slice of work on large collections is due, or INT64_MAX. A slice writes, so
 // it waits while the disk is behind, and for a moment after a failed commit.
 int64_t Upkeep::NextSlice() const {
-  if (!replica_.pages().has_any() || (!calls_.has_copies() && !replica_.page_work().has_work()))
+  if (!replica_.pages().has_any() || (!calls_.has_slices() && !replica_.page_work().has_work()))
     return INT64_MAX;
   return replica_.engine().WritesMustWait() ? INT64_MAX : slices_from_us_;
 }
@@ -80,7 +80,7 @@ int64_t Upkeep::NextSlice() const {
 void Upkeep::WorkOnPages(bool has_paused_script, Now now) {
   if (now.monotonic_us < NextSlice()) return;
   replica_.page_work().Work();
-  if (calls_.has_copies() && !has_paused_script) calls_.WorkOnCopy(now);
+  if (calls_.has_slices() && !has_paused_script) calls_.WriteSlice(now);
   if (!replica_.page_work().TakeProgress()) return;
   clients_.WakeAt(now.monotonic_us);
   calls_.OnPagesReady();

@@ -7,6 +7,7 @@
 #include "cluster/record/shown_value.h"
 #include "cluster/record/string_bytes.h"
 #include "cluster/repair/shared_eviction.h"
+#include "server/execute/copied_items.h"
 #include "server/execute/key_events.h"
 #include "server/text/damaged_record.h"
 #include "server/text/text.h"
@@ -159,7 +160,7 @@ bool Executor::IsOfView(const cluster::ChangingCollection& collection) const {
          std::ranges::none_of(small_, is_it);
 }
 
-// Leaves the notices with whatever makes the changes: the view, the sliced copy, or the Outcome.
+// Leaves the notices with whatever makes the changes: the view, the sliced write, or the Outcome.
 void Executor::MakeNotices(const Pass& pass, KeyView* view) {
   const std::span<const cluster::KeyRef> keys = pass.request.keys;
   const uint32_t wanted = notifications_->wanted();
@@ -182,9 +183,9 @@ void Executor::MakeNotices(const Pass& pass, KeyView* view) {
     }
   }
   Outcome& outcome = pass.outcome;
-  Notices& notices = view != nullptr           ? view->notices()
-                     : outcome.copy != nullptr ? outcome.copy->notices()
-                                               : outcome.notices;
+  Notices& notices = view != nullptr             ? view->notices()
+                     : outcome.sliced != nullptr ? outcome.sliced->notices()
+                                                 : outcome.notices;
   if (pass.access != Access::kRead)
     return AppendNotices({keys, before, changes_, events_}, wanted, notices);
   for (size_t i = 0; (wanted & kKeyMissEvents) != 0 && i < values_.size(); ++i) {
@@ -454,6 +455,7 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .lane = pass.lane,
               .may_wait = pass.options.may_block,
               .copies_in_slices = CopiesInSlices(pass),
+              .most_text_at_once = MostTextAtOnce(pass),
               .use = asks_for_use ? UseOf(replica_.evictor().usage(), request.keys[0], now.unix_ms)
                                   : KeyUse{},
               .token = asks_for_token
@@ -463,7 +465,8 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .pages = pages,
               .identities = &identities_,
               .estimates = &estimates_,
-              .are_members_exact = replica_.are_members_exact()},
+              .are_members_exact = replica_.are_members_exact(),
+              .stopwatch_us = stopwatch_us_},
       out);
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)
@@ -472,11 +475,14 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
   if (out.is_wrong_type) pass.outcome.summary.status = Status::kWrongType;
   if (!out.more_keys.empty()) more_keys_ = std::move(out.more_keys);
   if (!collections_.empty()) EndOnCollections(pass, reply_began);
-  if (out.copy_follows &&
+  if ((out.copy_follows || out.items_follow != nullptr) &&
       std::ranges::none_of(collections_, &cluster::ChangingCollection::is_damaged)) {
     const bool moves = std::exchange(changes_[0], {}).kind() == cluster::Change::Kind::kDelete;
-    pass.outcome.copy = std::make_unique<SlicedCopy>(replica_, request.keys, *values_[0],
-                                                     collections_[0]->size(), moves);
+    if (out.copy_follows)
+      out.items_follow = std::make_unique<CopiedItems>(replica_, request.keys[0], *values_[0],
+                                                       collections_[0]->size());
+    pass.outcome.sliced =
+        std::make_unique<SlicedWrite>(replica_, request.keys, std::move(out.items_follow), moves);
   }
   if (container == nullptr) return;
   if (out.siblings_to_warn_of > 0) {
@@ -491,10 +497,16 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
 
 bool Executor::CopiesInSlices(const Pass& pass) const {
   if (paged_.empty() || pass.request.keys.size() != 2 || !pass.options.may_slice) return false;
-  cluster::PageStore& pages = replica_.pages();
-  return collections_[0]->stored_bytes() > 4 * pages.slice() * pages.page_bytes() &&
+  return collections_[0]->stored_bytes() > 4 * BytesOfSlice(replica_.pages()) &&
          std::ranges::all_of(pass.request.keys,
                              [this](const cluster::KeyRef& ref) { return replica_.Owns(ref); });
+}
+
+size_t Executor::MostTextAtOnce(const Pass& pass) const {
+  const auto* const json = std::get_if<JsonOp>(&pass.request.operation);
+  if (json == nullptr || json->run != JsonSet || !pass.options.may_slice) return SIZE_MAX;
+  const size_t most = 8 * BytesOfSlice(replica_.pages());
+  return json->args[2].size() > most && replica_.Owns(pass.request.keys[0]) ? most : SIZE_MAX;
 }
 
 // Ends an operation on collections: collects its changes, and logs the items that have siblings. If

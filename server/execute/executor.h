@@ -27,7 +27,7 @@
 #include "server/client/reply.h"
 #include "server/config/config.h"
 #include "server/execute/key_view.h"
-#include "server/execute/sliced_copy.h"
+#include "server/execute/sliced_write.h"
 #include "server/ops/estimate_cache.h"
 #include "server/stats/conflict_log.h"
 #include "server/stats/statistics.h"
@@ -59,7 +59,7 @@ struct RunOptions {
   // loads no keys beyond the request's. The Outcome names the changes, or asks for more keys.
   bool only_plans = false;
   bool may_block = false;  // the command may block until there is an item, as BLPOP does
-  bool may_slice = false;  // a large collection may be copied over several turns (SlicedCopy)
+  bool may_slice = false;  // a large collection may be written over several turns (SlicedWrite)
   cluster::Decision decision{};
   Lane lane{};                      // unless the source is a view, which has its own
   const OnLoad* on_load = nullptr;  // is shown the record of each key whose value is read
@@ -69,8 +69,8 @@ struct Outcome {
   ReplySummary summary;
   bool is_unreadable = false;  // a key is damaged or busy, so the operation did not run
   bool blocks = false;         // the command found no item and must block; no reply was written
-  // A copy of a large collection that the caller must run in slices before it sends the reply.
-  std::unique_ptr<SlicedCopy> copy{};
+  // The caller must write its slices before it sends the reply.
+  std::unique_ptr<SlicedWrite> sliced{};
 
   // The remaining fields are set only with `only_plans`, and are valid until the next Run.
   bool wants_more_keys = false;  // keys were added to the request, so run it again; no reply yet
@@ -101,6 +101,8 @@ class Executor {
   void UseTagging(const cluster::Tagging& tagging) { tagging_ = &tagging; }
   const cluster::Tagging& tagging() const { return *tagging_; }
 
+  void UseStopwatch(int64_t (*stopwatch_us)()) { stopwatch_us_ = stopwatch_us; }
+
   // Operations tell their events to `notifications` from now on.
   void TellEvents(Notifications& notifications) { notifications_ = &notifications; }
   bool tells_events() const { return notifications_ != nullptr && notifications_->wanted() != 0; }
@@ -120,7 +122,7 @@ class Executor {
   // written only here, because its context includes the new write.
   void WritePlanned(const OperationRequest& request, size_t key, cluster::WriteOptions options,
                     cluster::Effect& effect, resp::ReplyWriter& reply);
-  // Writes the changes of one key that an atomic block or a SlicedCopy has gathered.
+  // Writes the changes of one key that an atomic block or a SlicedWrite has gathered.
   void Write(const cluster::KeyRef& ref, std::span<const cluster::Change> changes,
              const cluster::WriteOptions& options, cluster::Effect& effect);
   // Removes a key that has expired, and counts it.
@@ -161,6 +163,7 @@ class Executor {
   void Apply(const Pass& pass, const cluster::Container* container = nullptr,
              const InPages* pages = nullptr);
   bool CopiesInSlices(const Pass& pass) const;
+  size_t MostTextAtOnce(const Pass& pass) const;
   void EndOnCollections(const Pass& pass, size_t reply_began);
   void TakeCollectionChanges();
   void NoteEdits(const OperationRequest& request, KeyView& view);
@@ -184,6 +187,7 @@ class Executor {
   static inline const cluster::Tagging kNoRules{};
   const cluster::Tagging* tagging_ = &kNoRules;
   Notifications* notifications_ = nullptr;
+  int64_t (*stopwatch_us_)() = nullptr;
   uint64_t random_state_;
   EstimateCache estimates_;
   bool uncommitted_ = false;

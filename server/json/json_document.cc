@@ -6,57 +6,56 @@
 #include "server/json/json_number.h"
 
 namespace cartwheel::server {
-namespace {
-
-constexpr auto kListedName = &std::pair<std::string_view, std::string_view>::first;
-
-}  // namespace
-
-JsonDocument::JsonDocument(const cluster::ElementsChange& whole) : size_(whole.puts.size()) {
-  list_.reserve(size_);
-  for (const auto& put : whole.puts) list_.emplace_back(put.name, put.value);
-}
 
 // ---- items
 
-bool JsonDocument::IsListed() {
-  constexpr uint64_t kFewSearches = 6;
-  constexpr uint64_t kItemsForSearch = 32;
-  if (items_ == nullptr || !list_.empty()) return true;
-  if (++searches_ <= kFewSearches + size_ / kItemsForSearch) return false;
-  list_.reserve(size_);
-  items_->ForEach([this](const cluster::Item& item) { list_.emplace_back(item.name, item.value); });
-  return true;
-}
-
-std::optional<cluster::Item> JsonDocument::Find(std::string_view name) {
-  if (!IsListed()) return items_->Find(name);
-  const auto found = std::ranges::lower_bound(list_, name, {}, kListedName);
-  if (found == list_.end() || found->first != name) return std::nullopt;
-  return cluster::Item{found->first, found->second};
-}
-
 uint64_t JsonDocument::CountBefore(JsonId id, bool with_anchor) {
-  const JsonName anchor(id);
-  if (!IsListed()) return items_->CountBefore(anchor.get(), with_anchor);
-  const auto end = with_anchor ? std::ranges::upper_bound(list_, anchor.get(), {}, kListedName)
-                               : std::ranges::lower_bound(list_, anchor.get(), {}, kListedName);
-  return static_cast<uint64_t>(end - list_.begin());
+  return items_.CountBefore(JsonName(id).get(), with_anchor);
 }
 
 // The depth also ends a circle, which two sides of a cut could make by ids that collide.
+bool JsonDocument::MayEnter(const JsonNode& node) {
+  return node.has_id() && node.depth < JsonRules::kDeepest && Spend(1);
+}
+
 std::pair<uint64_t, uint64_t> JsonDocument::RanksOf(const JsonNode& node) {
-  if (!node.has_id() || node.depth >= JsonRules::kDeepest || !Spend(1)) return {};
+  if (!MayEnter(node)) return {};
   const uint64_t end = CountBefore(node.id() + 1, /*with_anchor=*/false);
   return {std::min(CountBefore(node.id(), /*with_anchor=*/true), end), end};
 }
 
+void JsonDocument::SliceOfItems(const JsonNode& node, uint64_t first, uint64_t end,
+                                JsonNodes& out) {
+  const auto [lowest, behind] = RanksOf(node);
+  end = std::min(end, behind - lowest);
+  if (first >= end || !Spend(end - first)) return;
+  if (out.empty()) out.reserve(end - first);
+  items_.Range(lowest + first, lowest + end,
+               [&out, depth = node.depth + 1](const cluster::Item& item) {
+                 out.push_back(JsonNode::Of(item, depth));
+               });
+}
+
+void JsonDocument::ItemsWithin(const JsonNode& node, JsonNodes& out) {
+  SliceOfItems(node, 0, UINT64_MAX, out);
+}
+
+PackedArray& JsonDocument::PackedOf(JsonId array) {
+  const auto [at, is_new] = packed_.try_emplace(array, items_, array);
+  if (is_new) values_ += at->second.end_index() - at->second.first_index();
+  return at->second;
+}
+
+bool JsonDocument::HasOnlyRuns(const JsonNode& node) {
+  return node.is_packed() && MayEnter(node) && PackedOf(node.id()).is_unchanged();
+}
+
 bool JsonDocument::HasId(JsonId id) {
-  return size_ > 0 && CountBefore(id, false) != CountBefore(id + 1, false);
+  return items_.size() > 0 && CountBefore(id, false) != CountBefore(id + 1, false);
 }
 
 std::optional<JsonNode> JsonDocument::AnchorOf(JsonId id) {
-  const auto anchor = Find(JsonName(id).get());
+  const auto anchor = items_.Find(JsonName(id).get());
   return anchor ? std::optional(JsonNode::Of(*anchor, 0)) : std::nullopt;
 }
 
@@ -74,29 +73,34 @@ JsonNode JsonDocument::RootObject() {
 // Members hide a concurrent root of another kind, so a path that begins with a name needs no look
 // at the root.
 JsonNode JsonDocument::Root() {
-  const auto item = Find("");
+  const auto item = items_.Find("");
   const JsonNode root = item ? JsonNode::Of(*item, 0) : RootObject();
   return root.is_object() || SizeOf(RootObject()) == 0 ? root : RootObject();
 }
 
 std::optional<JsonNode> JsonDocument::Member(const JsonNode& object, std::string_view name) {
   if (!object.is_object() || !Spend(1 + name.size() / kBytesOfStep)) return std::nullopt;
-  const auto item = Find(JsonName::OfMember(object.id(), name).get());
+  const auto item = items_.Find(JsonName::OfMember(object.id(), name).get());
   return item ? std::optional(JsonNode::Of(*item, object.depth + 1)) : std::nullopt;
 }
 
 std::optional<JsonNode> JsonDocument::Element(const JsonNode& array, int64_t index) {
   if (!array.is_array() || !Spend(1)) return std::nullopt;
-  const uint64_t rank =
-      CountBefore(array.id() + (index < 0 ? 1 : 0), index >= 0) + static_cast<uint64_t>(index);
-  if (rank >= (list_.empty() ? size_ : list_.size())) return std::nullopt;
-  const cluster::Item item =
-      list_.empty() ? items_->At(rank) : cluster::Item{list_[rank].first, list_[rank].second};
-  if (item.name.size() <= kJsonIdBytes || JsonIdIn(item.name) != array.id()) return std::nullopt;
-  return JsonNode::Of(item, array.depth + 1);
+  if (array.is_packed()) {
+    const uint64_t rank = (index < 0 ? SizeOf(array) : 0) + static_cast<uint64_t>(index);
+    JsonNodes found;
+    Slice(array, rank, rank + 1, found);
+    return found.empty() ? std::nullopt : std::optional(found[0]);
+  }
+  const auto item = items_.At(CountBefore(array.id() + (index < 0 ? 1 : 0), index >= 0) +
+                              static_cast<uint64_t>(index));
+  if (!item || item->name.size() <= kJsonIdBytes || JsonIdIn(item->name) != array.id())
+    return std::nullopt;
+  return JsonNode::Of(*item, array.depth + 1);
 }
 
 uint64_t JsonDocument::SizeOf(const JsonNode& node) {
+  if (node.is_packed()) return MayEnter(node) ? PackedOf(node.id()).size() : 0;
   const auto [first, end] = RanksOf(node);
   return end - first;
 }
@@ -111,22 +115,18 @@ void JsonDocument::Children(const JsonNode& node, JsonNodes& out) {
 }
 
 void JsonDocument::Slice(const JsonNode& array, uint64_t first, uint64_t end, JsonNodes& out) {
-  const auto [lowest, behind] = RanksOf(array);
-  end = std::min(end, behind - lowest);
+  if (!array.is_packed()) return SliceOfItems(array, first, end, out);
+  end = std::min(end, SizeOf(array));
+  if (first + most_matches() < end) FailForWork();
   if (first >= end || !Spend(end - first)) return;
   if (out.empty()) out.reserve(end - first);
-  const auto add = [&out, depth = array.depth + 1](const cluster::Item& item) {
-    out.push_back(JsonNode::Of(item, depth));
-  };
-  if (list_.empty()) return items_->Range(lowest + first, end - first, add);
-  for (uint64_t rank = lowest + first; rank < std::min(lowest + end, list_.size()); ++rank)
-    add({list_[rank].first, list_[rank].second});
+  Spend(PackedOf(array.id()).Slice(first, end, array.depth + 1, out));
 }
 
 JsonNodes JsonDocument::HiddenBy(const JsonNode& node) {
   JsonNodes hidden;
-  if (items_ == nullptr) return hidden;
-  items_->ForEachHidden(node.name, [&](const cluster::Item& item) {
+  if (node.is_in_run) return hidden;
+  items_.ForEachHidden(node.name, [&](const cluster::Item& item) {
     const JsonNode other = JsonNode::Of(item, node.depth);
     if (other.text != node.text) hidden.push_back(other);
   });

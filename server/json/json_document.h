@@ -2,28 +2,29 @@
 // After the first error all objects and arrays seem empty, so each walk ends soon.
 #pragma once
 
-#include <boost/container/small_vector.hpp>
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <span>
 #include <utility>
-#include <vector>
 
 #include "cluster/record/collection.h"
 #include "cluster/record/elements_change.h"
 #include "server/json/json_item.h"
+#include "server/json/json_items.h"
 #include "server/json/json_rules.h"
+#include "server/json/packed_array.h"
 
 namespace cartwheel::server {
-
-using JsonNodes = boost::container::small_vector<JsonNode, 4>;
 
 class JsonDocument {
  public:
   // The items must outlive this object, and not change while it is used.
-  explicit JsonDocument(cluster::Collection& items) : items_(&items), size_(items.size()) {}
+  explicit JsonDocument(cluster::Collection& items) : items_(items) {}
   // The same, for a change that has a whole document in the order of its names.
-  explicit JsonDocument(const cluster::ElementsChange& whole);
+  explicit JsonDocument(const cluster::ElementsChange& whole) : items_(whole) {}
+  JsonDocument(const JsonDocument&) = delete;
+  JsonDocument& operator=(const JsonDocument&) = delete;
 
   // It stands for the root wherever only members matter, and costs nothing.
   static JsonNode RootObject();
@@ -35,23 +36,33 @@ class JsonDocument {
   // These append values in their order. Slice is for arrays, and ends before `end`.
   void Children(const JsonNode& node, JsonNodes& out);
   void Slice(const JsonNode& array, uint64_t first, uint64_t end, JsonNodes& out);
+  // As Children, in any order, but a packed array has its runs and holes instead of their numbers.
+  void ItemsWithin(const JsonNode& node, JsonNodes& out);
+  // Whether the node is an array that has nothing but runs.
+  bool HasOnlyRuns(const JsonNode& node);
+  // The array must be packed.
+  PackedArray& PackedOf(JsonId array);
   // Returns the siblings that the node hides.
   JsonNodes HiddenBy(const JsonNode& node);
 
   bool HasId(JsonId id);
   std::optional<JsonNode> AnchorOf(JsonId id);
-  uint64_t items() const { return size_; }
-  uint64_t stored_bytes() const {
-    return items_ == nullptr ? 0 : items_->stored_bytes().value_or(0);
+  // Counts the items, and the numbers of the packed arrays that have been looked at.
+  uint64_t values() const { return values_; }
+  // A packed array takes a byte or two for a number, and its JsonNode some sixty.
+  uint64_t most_matches() const {
+    return kFreeSteps / 2 + std::min(values_, items_.size() + kMostNumbersAtOnce);
   }
+  uint64_t stored_bytes() const { return items_.stored_bytes(); }
 
   // Counts work, in steps that take about as long as a look at one value. Returns ok().
   bool Spend(uint64_t steps) {
     steps_ += steps;
-    if (steps_ > kFreeSteps + kStepsOfItem * size_) [[unlikely]]
+    if (steps_ > most_steps()) [[unlikely]]
       FailForWork();
     return ok();
   }
+  uint64_t steps_left() const { return most_steps() - std::min(steps_, most_steps()); }
   void FailForWork();
   void Fail(JsonError error) {
     if (ok()) error_ = std::move(error);
@@ -60,20 +71,20 @@ class JsonDocument {
   const JsonError& error() const { return *error_; }
 
   static constexpr uint64_t kFreeSteps = 2'000'000;
-  static constexpr uint64_t kStepsOfItem = 16;
+  static constexpr uint64_t kStepsOfValue = 16;
+  static constexpr uint64_t kMostNumbersAtOnce = 3'000'000;
   static constexpr uint64_t kBytesOfStep = 256;
 
  private:
-  bool IsListed();
-  std::optional<cluster::Item> Find(std::string_view name);
+  uint64_t most_steps() const { return kFreeSteps + kStepsOfValue * values_; }
+  bool MayEnter(const JsonNode& node);
   uint64_t CountBefore(JsonId id, bool with_anchor);
   std::pair<uint64_t, uint64_t> RanksOf(const JsonNode& node);
+  void SliceOfItems(const JsonNode& node, uint64_t first, uint64_t end, JsonNodes& out);
 
-  cluster::Collection* items_ = nullptr;
-  uint64_t size_;
-  uint64_t searches_ = 0;
-  // All items, once the searches have cost as much as this list does.
-  std::vector<std::pair<std::string_view, std::string_view>> list_;
+  JsonItems items_;
+  std::map<JsonId, PackedArray> packed_;
+  uint64_t values_ = items_.size();
   uint64_t steps_ = 0;
   std::optional<JsonError> error_;
 };

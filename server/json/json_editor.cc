@@ -16,16 +16,32 @@ std::expected<cluster::ElementsChange, JsonError> JsonEditor::NewDocument(const 
   auto whole = cluster::ElementsChange::Replacing(cluster::Type::kJson);
   JsonDocument empty(whole);
   JsonEditor editor(empty, rules, random);
-  editor.Write("", 0, tree, 0, Purpose::kSet);
+  editor.BeginDocument(tree, SIZE_MAX);
   if (!empty.ok()) return std::unexpected(empty.error());
-  const std::string_view bytes = whole.Own(std::move(editor.bytes_));
-  const auto name_of = [bytes](const Edit& edit) { return bytes.substr(edit.at, edit.name_bytes); };
-  std::ranges::sort(editor.edits_, {}, name_of);
-  whole.puts.reserve(editor.edits_.size());
-  for (const Edit& edit : editor.edits_)
-    whole.puts.push_back({.name = name_of(edit),
-                          .value = bytes.substr(edit.at + edit.name_bytes, edit.value_bytes)});
+  editor.MoveItemsTo(whole);
   return whole;
+}
+
+void JsonEditor::BeginDocument(const JsonTree& tree, size_t slice_bytes) {
+  slice_bytes_ = slice_bytes;
+  Write("", 0, tree, 0, Purpose::kSet);
+}
+
+bool JsonEditor::WriteMore() {
+  if (unwritten_.empty()) return false;
+  for (const Within& within : std::exchange(unwritten_, {})) WriteWithin(within);
+  return true;
+}
+
+void JsonEditor::MoveItemsTo(cluster::ElementsChange& change) {
+  const std::string_view bytes = change.Own(std::exchange(bytes_, {}));
+  const auto name_of = [bytes](const Edit& edit) { return bytes.substr(edit.at, edit.name_bytes); };
+  std::ranges::sort(edits_, {}, name_of);
+  change.puts.reserve(edits_.size());
+  for (const Edit& edit : edits_)
+    change.puts.push_back({.name = name_of(edit),
+                           .value = bytes.substr(edit.at + edit.name_bytes, edit.value_bytes)});
+  edits_.clear();
 }
 
 // ---- values
@@ -83,14 +99,14 @@ void JsonEditor::Merge(const JsonNode& node, const JsonTree& patch) {
 bool JsonEditor::Remove(const JsonNode& node) {
   if (IsGone(node)) return false;
   Vacate(node);
-  Drop(node.name);
+  if (!node.is_in_run) Drop(node.name);
   return true;
 }
 
 void JsonEditor::RemoveChildren(const JsonNode& node) {
   if (!emptied_.insert(node.id()).second) return;
   JsonNodes children;
-  document_.Slice(node, 0, UINT64_MAX, children);
+  document_.ItemsWithin(node, children);
   for (const JsonNode& child : children) {
     Vacate(child);
     Drop(child.name);
@@ -99,6 +115,9 @@ void JsonEditor::RemoveChildren(const JsonNode& node) {
 
 // Removes all that is within the node, and within its siblings.
 void JsonEditor::Vacate(const JsonNode& node) {
+  if (node.is_in_run)
+    return leaving_[JsonIdIn(node.name)].push_back(
+        JsonPositions::IndexOf(node.name.substr(kJsonIdBytes)));
   removed_bytes_ += node.name.size() + 1 + node.text.size() + kBesideJsonItem;
   JsonNodes versions = document_.HiddenBy(node);
   if (node.has_id()) versions.push_back(node);
@@ -106,6 +125,34 @@ void JsonEditor::Vacate(const JsonNode& node) {
     if (!each.has_id()) continue;
     RemoveChildren(each);
     Drop(JsonName(each.id()).get());
+  }
+}
+
+// Makes a hole for each of the ascending indexes. A run at an end that shows no more numbers goes
+// instead, with its holes. Holes count for no limit, so that no removal is refused.
+void JsonEditor::TakeFromRuns(JsonId array, std::span<const uint64_t> indexes) {
+  constexpr uint64_t kInRun = kNumbersInRun;
+  PackedArray& packed = document_.PackedOf(array);
+  const auto drops_run = [&](uint64_t run) {
+    const uint64_t end = std::min(run + kInRun, packed.end_index());
+    const std::span leaving(std::ranges::lower_bound(indexes, run),
+                            std::ranges::lower_bound(indexes, end));
+    if (leaving.size() + packed.CountHoles(run, end) < end - run) return false;
+    Drop(PackedArray::NameOfRun(array, run).get());
+    for (const uint64_t hole : packed.ListHoles(run, end))
+      Drop(PackedArray::NameOfHole(array, hole).get());
+    return true;
+  };
+  uint64_t first = packed.first_index() / kInRun;
+  uint64_t end = (packed.end_index() + kInRun - 1) / kInRun;
+  const bool may_empty_last = indexes.back() / kInRun + 1 == end;
+  if (indexes.front() / kInRun == first) {
+    while (first < end && drops_run(first * kInRun)) ++first;
+  }
+  while (may_empty_last && first < end && drops_run((end - 1) * kInRun)) --end;
+  for (const uint64_t index : indexes) {
+    if (index / kInRun >= first && index / kInRun < end)
+      Store(PackedArray::NameOfHole(array, index).get(), 0, "");
   }
 }
 
@@ -119,18 +166,38 @@ void JsonEditor::Write(std::string_view name, uint64_t ordinal, const JsonTree& 
   const bool has_path = tree.is_object() && purpose != Purpose::kElement;
   const JsonId id = has_path ? IdForObject(name) : DrawId(tree.is_array());
   const JsonName anchor(id);
-  Put(name, ordinal, std::string(TextOfTree(tree)).append(anchor.get()));
-  uint64_t members = 0;
-  if (const auto* const array = tree.if_array()) {
-    JsonPositions positions;
-    for (const JsonTree& element : *array)
-      Write(JsonName(id, positions.Next()).get(), 0, element, depth + 1, Purpose::kElement);
-  } else {
-    for (const auto& member : tree.get_object())
-      Write(JsonName::OfMember(id, member.key()).get(), members++, member.value(), depth + 1,
-            purpose);
+  const bool is_packed = rules_.packs_arrays && HasRuns(tree);
+  Put(name, ordinal,
+      std::string(TextOfTree(tree)).append(anchor.get()).append(is_packed ? "p" : ""));
+  Put(anchor.get(), tree.is_object() ? tree.get_object().size() : 0, has_path ? name : "");
+  WriteWithin({&tree, id, 0, depth + 1, tree.is_object() ? purpose : Purpose::kElement});
+}
+
+void JsonEditor::WriteWithin(Within within) {
+  const boost::json::object* const object = within.tree->if_object();
+  const size_t size = object != nullptr ? object->size() : within.tree->get_array().size();
+  for (size_t& next = within.next; next < size && document_.ok(); ++next) {
+    if (bytes_.size() >= slice_bytes_) return unwritten_.push_back(within);
+    if (object != nullptr) {
+      const auto& member = object->begin()[next];
+      Write(JsonName::OfMember(within.id, member.key()).get(), next, member.value(), within.depth,
+            within.purpose);
+    } else if (const JsonTree& element = within.tree->get_array()[next];
+               TextOfTree(element).starts_with(',')) {
+      WriteRun(within, TextOfTree(element).substr(1));
+    } else {
+      Write(JsonName(within.id, JsonPositions(next).Next()).get(), 0, element, within.depth,
+            within.purpose);
+    }
   }
-  Put(anchor.get(), members, has_path ? name : "");
+}
+
+void JsonEditor::WriteRun(const Within& at, std::string_view numbers) {
+  if (at.depth > rules_.most_depth) return document_.Fail(JsonError::TooDeep(rules_));
+  const uint64_t index = at.next * kNumbersInRun;
+  if (rules_.packs_arrays) return Put(PackedArray::NameOfRun(at.id, index).get(), 0, numbers);
+  for (JsonPositions positions(index); !numbers.empty();)
+    Put(JsonName(at.id, positions.Next()).get(), 0, TakeFirstNumber(numbers));
 }
 
 // Members may be left of an earlier object at this path, which another node has removed while they
@@ -157,6 +224,10 @@ JsonId JsonEditor::DrawId(bool is_array) {
 void JsonEditor::Put(std::string_view name, uint64_t ordinal, std::string_view text) {
   added_bytes_ += name.size() + 1 + text.size() + kBesideJsonItem;
   if (added_bytes_ > rules_.most_bytes) return document_.Fail(JsonError::TooLarge(rules_));
+  Store(name, ordinal, text);
+}
+
+void JsonEditor::Store(std::string_view name, uint64_t ordinal, std::string_view text) {
   const size_t at = bytes_.size();
   cluster::ByteWriter(bytes_ += name).Varint(ordinal);
   bytes_ += text;
@@ -171,6 +242,11 @@ void JsonEditor::Drop(std::string_view name) {
 bool JsonEditor::Finish() {
   for (const auto& [id, anchor] : anchors_) Put(JsonName(id).get(), anchor.first, anchor.second);
   anchors_.clear();
+  for (auto& [array, indexes] : std::exchange(leaving_, {})) {
+    std::ranges::sort(indexes);
+    indexes.erase(std::ranges::unique(indexes).begin(), indexes.end());
+    if (!emptied_.contains(array)) TakeFromRuns(array, indexes);
+  }
   if (added_bytes_ > removed_bytes_ &&
       document_.stored_bytes() + added_bytes_ - removed_bytes_ > rules_.most_bytes)
     document_.Fail(JsonError::TooLarge(rules_));

@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "server/json/json_document.h"
 #include "server/json/json_tree.h"
@@ -24,6 +25,13 @@ class JsonEditor {
   static std::expected<cluster::ElementsChange, JsonError> NewDocument(const JsonTree& tree,
                                                                        const JsonRules& rules,
                                                                        uint64_t random);
+
+  // These write the same items in slices of about so many bytes, in an editor of a document without
+  // items. `tree` must outlive them. WriteMore returns false if there are no more.
+  void BeginDocument(const JsonTree& tree, size_t slice_bytes);
+  bool WriteMore();
+  // Takes the items that have been written, in the order of their names.
+  void MoveItemsTo(cluster::ElementsChange& change);
 
   void Replace(const JsonNode& node, const JsonTree& tree);
   void ReplaceWithLeaf(const JsonNode& node, std::string_view text);
@@ -54,22 +62,39 @@ class JsonEditor {
     size_t value_bytes;  // 0 for a removal
   };
 
+  // The values of an object or array from the index `next` on.
+  struct Within {
+    const JsonTree* tree;
+    JsonId id;
+    size_t next;
+    int depth;
+    Purpose purpose;
+  };
+
   void Write(std::string_view name, uint64_t ordinal, const JsonTree& tree, int depth,
              Purpose purpose);
+  void WriteWithin(Within within);
+  void WriteRun(const Within& at, std::string_view numbers);
   JsonId IdForObject(std::string_view name);
   JsonId DrawId(bool is_array);
   void Put(std::string_view name, uint64_t ordinal, std::string_view text);
+  void Store(std::string_view name, uint64_t ordinal, std::string_view text);
   void Drop(std::string_view name);
   void Vacate(const JsonNode& node);
+  void TakeFromRuns(JsonId array, std::span<const uint64_t> indexes);
 
   JsonDocument& document_;
   const JsonRules& rules_;
   uint64_t random_;
   uint64_t drawn_ = 0;
   std::string bytes_;
+  size_t slice_bytes_ = SIZE_MAX;
+  std::vector<Within> unwritten_;  // left for the next slice
   boost::container::small_vector<Edit, 2> edits_;
   std::map<JsonId, std::pair<uint64_t, std::string_view>>
       anchors_;  // of objects that have got members
+  // For each packed array, the indexes of the numbers that leave its runs.
+  std::map<JsonId, std::vector<uint64_t>> leaving_;
   std::set<JsonId> emptied_;
   std::set<JsonId> taken_;
   uint64_t added_bytes_ = 0;

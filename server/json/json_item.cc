@@ -39,7 +39,7 @@ std::optional<std::string_view> NameOfJsonConflict(std::span<const cluster::Elem
   const std::string_view text = text_of(siblings[0]);
   const bool are_one_object =
       text[0] == '{' && std::ranges::count(siblings, text, text_of) == std::ssize(siblings);
-  if (name.size() == kJsonIdBytes || are_one_object) return std::nullopt;
+  if (name.size() == kJsonIdBytes || IsOfPackedArray(name) || are_one_object) return std::nullopt;
   return JsonIdIn(name) % 2 == 0 ? JsonNode{name}.member() : "";
 }
 

@@ -10,13 +10,15 @@
 //
 // An ordinal is a varint that keeps members in their order. An anchor shows that its id is taken,
 // and by which item if it is a hash. The *text* of a value is '{' or '[' and its id, '"' and the
-// bytes of a string, or else its JSON as the client has sent it.
+// bytes of a string, or else its JSON as the client has sent it. A packed array has a 'p' behind
+// its id, and items of two more kinds (packed_array.h).
 //
 // An object's id is a hash of its item's name. So objects that two nodes create at one path are
 // one, and their members merge. An array's id is random, so two such arrays are siblings. Any
 // subset of the items is a valid document.
 #pragma once
 
+#include <algorithm>
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
 #include <optional>
@@ -24,6 +26,7 @@
 #include <string_view>
 
 #include "cluster/record/element.h"
+#include "cluster/record/new_formats.h"
 
 namespace cartwheel::server {
 
@@ -31,6 +34,7 @@ inline constexpr size_t kJsonIdBytes = 7;
 inline constexpr size_t kMemberNameAt = kJsonIdBytes + 3;
 // About what a record needs for an item beside its name and value.
 inline constexpr size_t kBesideJsonItem = 6;
+inline constexpr uint64_t kNumbersInRun = 128;  // of a packed array
 
 // It is below 2^55, and odd for an array.
 using JsonId = uint64_t;
@@ -60,6 +64,7 @@ struct JsonNode {
   std::string_view text{};  // never empty
   uint64_t ordinal = 0;
   int depth = 0;
+  bool is_in_run = false;  // it is a number of a packed array, and no item
 
   // Accepts any item.
   static JsonNode Of(const cluster::Item& item, int depth);
@@ -78,12 +83,24 @@ struct JsonNode {
   bool is_object() const { return text[0] == '{'; }
   bool is_array() const { return text[0] == '['; }
   bool has_id() const { return is_object() || is_array(); }
+  bool is_packed() const { return is_array() && text.size() > 1 + kJsonIdBytes; }
   JsonId id() const { return JsonIdIn(text.substr(1)); }
   std::string_view string() const { return text.substr(1); }
   std::string_view member() const {
     return name.size() < kMemberNameAt ? "" : name.substr(kMemberNameAt);
   }
 };
+
+using JsonNodes = boost::container::small_vector<JsonNode, 4>;
+
+using cluster::IsOfPackedArray;
+
+// Removes the first one from numbers with commas between them, and returns it.
+inline std::string_view TakeFirstNumber(std::string_view& numbers) {
+  const std::string_view first = numbers.substr(0, numbers.find(','));
+  numbers.remove_prefix(std::min(first.size() + 1, numbers.size()));
+  return first;
+}
 
 // Returns the member's name, "" for another value, or nullopt if the item's siblings can hide
 // nothing.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/base/encoding.h"
+#include "storage/check.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -20,7 +21,13 @@ void AppendDigit(uint64_t digit, std::string& position) {
 
 }  // namespace
 
-JsonPositions::JsonPositions() : bytes_(kDigitBytes, '\0'), number_(kDigitEnd / 2) {}
+JsonPositions::JsonPositions(uint64_t index)
+    : bytes_(kDigitBytes, '\0'), number_(kDigitEnd / 2 + index) {}
+
+uint64_t JsonPositions::IndexOf(std::string_view position) {
+  storage::Check(position.size() == kDigitBytes, "the element has come with its array");
+  return cluster::LoadBig<kDigitBytes>(position.data()) - kDigitEnd / 2;
+}
 
 // No position ends with 0, so there is room before each.
 JsonPositions::JsonPositions(std::string_view before, std::string_view behind, uint64_t count,

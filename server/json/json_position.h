@@ -11,8 +11,10 @@ namespace cartwheel::server {
 
 class JsonPositions {
  public:
-  // For the elements of a new array.
-  JsonPositions();
+  // For the elements of a new array, from this index on. None begins with a byte 0.
+  explicit JsonPositions(uint64_t index = 0);
+  // Returns the index that has such a position.
+  static uint64_t IndexOf(std::string_view position);
   // For `count` elements between two positions. "" stands for an end of the array.
   JsonPositions(std::string_view before, std::string_view behind, uint64_t count, uint64_t random);
 

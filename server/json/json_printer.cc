@@ -27,6 +27,7 @@ void JsonPrinter::Value(const JsonNode& node) {
   if (!HasRoomFor(node.text.size())) return;
   if (node.text[0] == '"') return AppendJsonString(node.string(), text_);
   if (!node.has_id()) return void(text_ += node.text);
+  if (node.is_packed()) return Packed(node);
   JsonNodes children;
   document_.Children(node, children);
   if (node.is_array()) return Array(children);
@@ -43,6 +44,26 @@ void JsonPrinter::Array(const JsonNodes& nodes) {
   for (const JsonNode& node : nodes) {
     BeginEntry();
     Value(node);
+  }
+  Close(']');
+}
+
+// The text of a run is that of its numbers, unless these get lines.
+void JsonPrinter::Packed(const JsonNode& array) {
+  constexpr uint64_t kAtOnce = 4096;
+  JsonNodes values;
+  if (style_.newline.empty() && style_.indent.empty() && document_.HasOnlyRuns(array)) {
+    document_.ItemsWithin(array, values);
+    return Array(values);
+  }
+  Open('[');
+  for (uint64_t first = 0; first < document_.SizeOf(array); first += kAtOnce) {
+    values.clear();
+    document_.Slice(array, first, first + kAtOnce, values);
+    for (const JsonNode& value : values) {
+      BeginEntry();
+      Value(value);
+    }
   }
   Close(']');
 }

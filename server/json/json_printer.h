@@ -35,6 +35,7 @@ class JsonPrinter {
   std::string& text() { return text_; }
 
  private:
+  void Packed(const JsonNode& array);
   void BeginEntry();
   void BeginLine();
   bool HasRoomFor(uint64_t bytes);

@@ -14,6 +14,9 @@ struct JsonRules {
   uint64_t most_bytes = 512UL << 20;  // of a document's items
   int most_depth = kDeepest;
   bool is_of_valkey = false;  // the dialect (docs/json.md)
+  bool packs_arrays = true;   // false while a member has release 0.4
+  // It times regular expressions. Without one, each counts for the most that it may take.
+  int64_t (*stopwatch_us)() = nullptr;
 };
 
 struct JsonError {

@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <map>
-#include <re2/re2.h>
 
 #include "server/json/json_number.h"
+#include "server/json/json_regex.h"
 #include "server/text/text.h"
 #include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
-struct JsonSearch::Patterns : std::map<std::string, RE2, std::less<>> {};
+struct JsonSearch::Patterns : std::map<std::string, JsonRegex, std::less<>> {};
 
 JsonSearch::JsonSearch(JsonDocument& document, const JsonRules& rules)
     : document_(document), rules_(rules) {}
@@ -64,7 +64,7 @@ JsonNodes JsonSearch::Follow(JsonNode from, Steps steps) {
     for (size_t i = 0; i < nodes.size() && document_.Spend(width); ++i) {
       for (const JsonStep& step : steps.first(width))
         keeps_arrays&& nodes[i].is_array() ? next.push_back(nodes[i]) : Take(step, nodes[i], next);
-      if (next.size() > JsonDocument::kFreeSteps / 2 + document_.items()) document_.FailForWork();
+      if (next.size() > document_.most_matches()) document_.FailForWork();
     }
     nodes = std::move(next);
   }
@@ -108,12 +108,12 @@ void JsonSearch::TakeSlice(const JsonStep& step, const JsonNode& array, JsonNode
   for (size_t i = 0; i < all.size(); i += stride) out.push_back(all[i]);
 }
 
-// No step goes on from a leaf.
+// No step goes on from a leaf, as which the runs of a packed array count.
 void JsonSearch::TakeDescendants(const JsonNode& from, JsonNodes& out) {
   if (!from.has_id()) return;
   out.push_back(from);
   JsonNodes children;
-  document_.Children(from, children);
+  from.is_packed() ? document_.ItemsWithin(from, children) : document_.Children(from, children);
   for (const JsonNode& child : children) TakeDescendants(child, out);
 }
 
@@ -171,27 +171,15 @@ bool JsonSearch::Compare(JsonFilter::Kind kind, const JsonNode& a, const JsonNod
                     : (order < 0) == (kind == kAtMost || kind == kLess);
 }
 
-// RE2 takes at most the size of its program for each byte. Its later versions take
-// Abseil's string_view, which Debian builds without a conversion from std::string_view.
 bool JsonSearch::Matches(std::string_view text, std::string_view pattern) {
   constexpr size_t kMostKept = 16;
   if (patterns_ == nullptr) patterns_ = std::make_unique<Patterns>();
   auto found = patterns_->find(pattern);
   if (found == patterns_->end()) {
-    if (!document_.Spend(100 * pattern.size())) return false;
     if (patterns_->size() == kMostKept) patterns_->clear();
-    RE2::Options options(RE2::Quiet);
-    options.set_max_mem(1 << 20);
-    const std::string source(pattern);
-    found = patterns_->try_emplace(source, source, options).first;
-    document_.Spend(10 * static_cast<uint64_t>(std::max(found->second.ProgramSize(), 0)));
+    found = patterns_->try_emplace(std::string(pattern), document_, pattern, rules_).first;
   }
-  const RE2& compiled = found->second;
-  if (!compiled.ok())
-    document_.Fail({"SYNTAXERR", "bad regular expression: " + compiled.error().substr(0, 100)});
-  return compiled.ok() &&
-         document_.Spend(text.size() * static_cast<uint64_t>(compiled.ProgramSize()) / 64) &&
-         RE2::PartialMatch({text.data(), text.size()}, compiled);
+  return found->second.Matches(text);
 }
 
 void DropRepeats(JsonNodes& nodes) {

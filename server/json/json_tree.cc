@@ -13,6 +13,10 @@
 namespace cartwheel::server {
 namespace {
 
+void AppendNumbersOfRun(std::string_view run, boost::json::array& array) {
+  for (TakeFirstNumber(run); !run.empty();) array.emplace_back(TakeFirstNumber(run));
+}
+
 // The names are those that boost::json::basic_parser calls.
 // NOLINTBEGIN(readability-identifier-naming, readability-convert-member-functions-to-static)
 class TreeBuilder {
@@ -32,24 +36,31 @@ class TreeBuilder {
   bool on_comment(Text, Error&) { return true; }
   bool on_array_begin(Error& error) {
     open_.emplace_back(&NextValue())->emplace_array();
+    has_only_numbers_ = true;
     return Count(kOfContainer, error);
   }
   bool on_object_begin(Error& error) {
     open_.emplace_back(&NextValue())->emplace_object();
     return Count(kOfContainer, error);
   }
-  bool on_array_end(size_t, Error&) { return Close(); }
+  bool on_array_end(size_t size, Error& error) {
+    constexpr size_t kLeastPacked = 64;
+    has_only_numbers_&& size >= kLeastPacked ? EndRun() : EndNumbers();
+    has_only_numbers_ = false;
+    numbers_ = 0;
+    return Close() && Count(0, error);
+  }
   bool on_object_end(size_t, Error&) { return Close(); }
   bool on_key_part(Text part, size_t, Error& error) { return AddPart(part, key_, error); }
   bool on_key(Text part, size_t, Error& error) { return AddPart(part, key_, error); }
   bool on_string_part(Text part, size_t, Error& error) { return AddPart(part, text_, error); }
   bool on_string(Text part, size_t, Error& error) { return AddLeaf("\"", part, error); }
   bool on_number_part(Text part, Error& error) { return AddPart(part, text_, error); }
-  bool on_int64(int64_t, Text part, Error& error) { return AddLeaf("", part, error); }
-  bool on_uint64(uint64_t, Text part, Error& error) { return AddLeaf("", part, error); }
+  bool on_int64(int64_t, Text part, Error& error) { return AddNumber(part, error); }
+  bool on_uint64(uint64_t, Text part, Error& error) { return AddNumber(part, error); }
   bool on_double(double roughly, Text part, Error& error) {
     if (std::fabs(roughly) < 1e300 || std::isfinite(JsonDoubleIn(text_ + std::string(part))))
-      return AddLeaf("", part, error);
+      return AddNumber(part, error);
     error = boost::json::error::exponent_overflow;
     return false;
   }
@@ -62,6 +73,7 @@ class TreeBuilder {
 
   JsonTree& NextValue() {
     if (open_.empty()) return root_;
+    EndNumbers();
     if (auto* const array = open_.back()->if_array()) return array->emplace_back(nullptr);
     JsonTree& member = open_.back()->get_object()[key_];
     key_.clear();
@@ -81,6 +93,27 @@ class TreeBuilder {
     text_.clear();
     return true;
   }
+  bool AddNumber(Text last_part, Error& error) {
+    if (!has_only_numbers_) return AddLeaf("", last_part, error);
+    (run_ += ',').append(text_).append(last_part);
+    text_.clear();
+    if (++numbers_ % kNumbersInRun == 0) EndRun();
+    return Count(1 + last_part.size(), error);
+  }
+  void EndRun() {
+    if (!run_.empty()) open_.back()->get_array().emplace_back(std::string_view(run_));
+    run_.clear();
+  }
+  // The numbers of the innermost array get a leaf each, unless that passes the limit.
+  void EndNumbers() {
+    has_only_numbers_ = false;
+    if (numbers_ == 0) return;
+    bytes_ += kOfItem * std::exchange(numbers_, 0);
+    if (bytes_ > most_bytes_) return;
+    UnpackRuns(*open_.back());
+    AppendNumbersOfRun(run_, open_.back()->get_array());
+    run_.clear();
+  }
   bool Count(size_t bytes, Error& error) {
     bytes_ += bytes;
     if (bytes_ > most_bytes_) error = boost::json::error::object_too_large;
@@ -93,33 +126,95 @@ class TreeBuilder {
   std::vector<JsonTree*> open_;
   std::string key_;
   std::string text_;
+  bool has_only_numbers_ = false;  // the innermost value is an array that has got nothing else
+  uint64_t numbers_ = 0;           // in its runs, and in `run_`
+  std::string run_;
 };
 // NOLINTEND(readability-identifier-naming, readability-convert-member-functions-to-static)
 
 }  // namespace
 
+class JsonTreeParser::Parser {
+ public:
+  Parser(const JsonRules& rules, bool is_short)
+      : tree(is_short ? boost::json::storage_ptr()
+                      : boost::json::make_shared_resource<boost::json::monotonic_resource>(4096)),
+        rules_(rules),
+        parser_(OptionsOf(rules), tree, rules.most_bytes) {}
+
+  std::expected<void, JsonError> Parse(std::string_view part, bool is_last) {
+    boost::system::error_code error;
+    const size_t read =
+        parser_.write_some(!is_last, part.empty() ? "" : part.data(), part.size(), error);
+    read_ += read;
+    if (!error && read == part.size()) return {};
+    if (error == boost::json::error::too_deep) return std::unexpected(JsonError::TooDeep(rules_));
+    if (error == boost::json::error::object_too_large)
+      return std::unexpected(JsonError::TooLarge(rules_));
+    return std::unexpected(JsonError{
+        "SYNTAXERR", "expected value in JSON: " + (error ? error.message() : "extra data") +
+                         " at byte " + std::to_string(read_ + 1)});
+  }
+
+  JsonTree tree;
+
+ private:
+  static boost::json::parse_options OptionsOf(const JsonRules& rules) {
+    boost::json::parse_options options;
+    options.max_depth = static_cast<size_t>(rules.most_depth) + 1;  // an empty array adds no level
+    return options;
+  }
+
+  const JsonRules& rules_;
+  boost::json::basic_parser<TreeBuilder> parser_;
+  size_t read_ = 0;
+};
+
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules) {
   constexpr size_t kShortText = 64;
-  JsonTree tree(json.size() <= kShortText
-                    ? boost::json::storage_ptr()
-                    : boost::json::make_shared_resource<boost::json::monotonic_resource>(4096));
-  boost::json::parse_options options;
-  options.max_depth = static_cast<size_t>(rules.most_depth) + 1;  // an empty array adds no level
-  boost::json::basic_parser<TreeBuilder> parser(options, tree, rules.most_bytes);
-  boost::system::error_code error;
-  const size_t read = parser.write_some(false, json.empty() ? "" : json.data(), json.size(), error);
-  if (!error && read == json.size()) return tree;
-  if (error == boost::json::error::too_deep) return std::unexpected(JsonError::TooDeep(rules));
-  if (error == boost::json::error::object_too_large)
-    return std::unexpected(JsonError::TooLarge(rules));
-  return std::unexpected(
-      JsonError{"SYNTAXERR", "expected value in JSON: " + (error ? error.message() : "extra data") +
-                                 " at byte " + std::to_string(read + 1)});
+  JsonTreeParser::Parser parser(rules, json.size() <= kShortText);
+  return parser.Parse(json, /*is_last=*/true).transform([&] { return std::move(parser.tree); });
+}
+
+JsonTreeParser::JsonTreeParser(const JsonRules& rules)
+    : parser_(std::make_unique<Parser>(rules, /*is_short=*/false)) {}
+
+JsonTreeParser::~JsonTreeParser() = default;
+
+// No part ends within a character or an escape: Boost.JSON 1.81 overflows a buffer when it goes on
+// from there.
+std::expected<void, JsonError> JsonTreeParser::ParseSome(std::string_view& rest, size_t bytes) {
+  constexpr size_t kEscapeBytes = 6;
+  const auto is_within = [rest](size_t at) {
+    return (rest[at] & 0xc0) == 0x80 || rest[at - 1] == '\\' ||
+           rest.substr(at - kEscapeBytes, kEscapeBytes).contains("\\u");
+  };
+  size_t end = std::max(bytes, kEscapeBytes);
+  while (end < rest.size() && is_within(end)) ++end;
+  const std::string_view part = rest.substr(0, end);
+  rest.remove_prefix(part.size());
+  return parser_->Parse(part, /*is_last=*/rest.empty());
+}
+
+const JsonTree& JsonTreeParser::tree() const {
+  return parser_->tree;
 }
 
 std::string_view TextOfTree(const JsonTree& tree) {
   if (const auto* const leaf = tree.if_string()) return {leaf->data(), leaf->size()};
   return tree.is_object() ? "{" : "[";
+}
+
+bool HasRuns(const JsonTree& tree) {
+  const boost::json::array* const array = tree.if_array();
+  return array != nullptr && !array->empty() && TextOfTree(array->front()).starts_with(',');
+}
+
+void UnpackRuns(JsonTree& tree) {
+  if (!HasRuns(tree)) return;
+  boost::json::array numbers(tree.storage());
+  for (const JsonTree& run : tree.get_array()) AppendNumbersOfRun(TextOfTree(run), numbers);
+  tree = std::move(numbers);
 }
 
 // The object is built anew, since each erasure that keeps the order would move all later members.
@@ -150,8 +245,14 @@ bool RoundArrays(JsonTree& tree, FloatFormat format) {
   });
   return std::ranges::all_of(tree.get_array(), [=](JsonTree& each) {
     if (!are_numbers) return RoundArrays(each, format);
-    each.get_string() = format.JsonOf(JsonDoubleIn(TextOfTree(each)));
-    return TextOfTree(each) != "null";
+    std::string rounded;
+    for (std::string_view rest = TextOfTree(each); !rest.empty();) {
+      const std::string_view number = TakeFirstNumber(rest);  // a run begins with a comma
+      if (!number.empty()) rounded += format.JsonOf(JsonDoubleIn(number));
+      if (!rest.empty()) rounded += ',';
+    }
+    each.get_string() = rounded;
+    return !rounded.contains("null");
   });
 }
 

@@ -1,9 +1,11 @@
 // A JSON value on its way into a document. It is a tree of Boost.JSON, but each of its leaves is a
-// string with the value's text (json_item.h). So a number keeps its digits.
+// string with the value's text (json_item.h). So a number keeps its digits. An array of many
+// numbers has a leaf for each run of them (packed_array.h), with a comma before each number.
 #pragma once
 
 #include <boost/json/value.hpp>
 #include <expected>
+#include <memory>
 #include <string_view>
 
 #include "server/json/json_number.h"
@@ -16,8 +18,32 @@ using JsonTree = boost::json::value;
 // Accepts any bytes. Of two members with one name, the later value counts.
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules);
 
+// The same for a text that is parsed in parts.
+class JsonTreeParser {
+ public:
+  // `rules` must outlive this object.
+  explicit JsonTreeParser(const JsonRules& rules);
+  ~JsonTreeParser();
+
+  // Parses about so many bytes from the front of `rest`, and removes them. All of the text that is
+  // left must be in `rest`.
+  std::expected<void, JsonError> ParseSome(std::string_view& rest, size_t bytes);
+  // Only when no text is left.
+  const JsonTree& tree() const;
+
+ private:
+  class Parser;
+  friend std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json,
+                                                          const JsonRules& rules);
+
+  std::unique_ptr<Parser> parser_;
+};
+
 // Returns the text of a leaf, or "{" or "[".
 std::string_view TextOfTree(const JsonTree& tree);
+bool HasRuns(const JsonTree& tree);
+// Gives an array with runs a leaf for each number instead.
+void UnpackRuns(JsonTree& tree);
 // Applies a patch of RFC 7386.
 void MergeIntoTree(JsonTree& tree, const JsonTree& patch);
 // Rounds the arrays that have only numbers. Returns false if a number is too large.

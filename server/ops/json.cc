@@ -23,7 +23,10 @@ ParseResult ParseJsonOp(JsonOp op, size_t most_args, Args args, const ParseConte
 void Apply(const JsonOp& op, const OpInput& in, OpOutput& out) {
   if (op.run != JsonMGet && !CheckTypes(in, cluster::Type::kJson, out)) return;
   const size_t began = out.reply.size();
-  JsonCall call(op, in, out, 0);
+  JsonOp here = op;
+  here.rules.packs_arrays = in.are_members_exact;
+  here.rules.stopwatch_us = in.stopwatch_us;
+  JsonCall call(here, in, out, 0);
   op.run(call);
   if (call.ok()) return;
   out.reply.TakeBack(began, out.reply.size());

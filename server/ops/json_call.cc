@@ -1,8 +1,10 @@
 #include "server/ops/json_call.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "server/ops/json_source.h"
 #include "server/ops/string_value.h"
 #include "server/text/text.h"
 
@@ -59,6 +61,12 @@ void JsonCall::ReplaceDocument(const JsonTree& tree) {
   whole_ = cluster::Change::Elements(*std::move(whole));
 }
 
+void JsonCall::ReplaceDocumentInSlices(std::string_view json, std::string_view event) {
+  out.items_follow =
+      std::make_unique<JsonSource>(json, op.rules, ExpiryOf(in.values[key_]), random_);
+  Tell(event);
+}
+
 void JsonCall::Commit(std::string_view event) {
   if (!Check()) return;
   if (whole_) {
@@ -66,6 +74,10 @@ void JsonCall::Commit(std::string_view event) {
   } else {
     editor_->MakeIn(*in.collections[key_]);
   }
+  Tell(event);
+}
+
+void JsonCall::Tell(std::string_view event) const {
   out.Tell({is_of_valkey() ? kGenericEvents : kModuleEvents, event}, key_);
 }
 

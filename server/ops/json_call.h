@@ -68,6 +68,8 @@ class JsonCall {
   JsonEditor& editor() { return editor_ ? *editor_ : editor_.emplace(document, op.rules, random_); }
   // This needs no look at the old values. The key keeps its expiry.
   void ReplaceDocument(const JsonTree& tree);
+  // The same for a text that is too long for one turn. Its errors come with its slices.
+  void ReplaceDocumentInSlices(std::string_view json, std::string_view event);
   void DeleteDocument() { whole_ = cluster::Change::Delete(); }
   // Checks the changes against the limits. Returns whether there are any, and no error.
   bool Check() { return ok() && (whole_ || (editor_ && editor_->Finish())); }
@@ -82,6 +84,8 @@ class JsonCall {
   JsonSearch search;
 
  private:
+  void Tell(std::string_view event) const;
+
   size_t key_;
   uint64_t random_;
   std::optional<JsonEditor> editor_;

@@ -65,7 +65,8 @@ void BeginDumpedJson(std::string& out) {
 
 void AppendDumpedJson(JsonDocument document, std::string& out) {
   std::string field(1, kModuleString);
-  PayloadBudget().Append(JsonOfNode(document, document.Root()), document.items(), field);
+  const std::string json = JsonOfNode(document, document.Root());
+  PayloadBudget().Append(json, document.values(), field);
   out.append(field) += static_cast<char>(kModuleEnd);
 }
 
@@ -73,12 +74,14 @@ void AppendDumpedJson(JsonDocument document, std::string& out) {
 // restored.
 std::expected<cluster::ElementsChange, std::string> ReadDumpedJson(ModuleReader& in,
                                                                    size_t payload_bytes,
-                                                                   uint64_t random) {
+                                                                   uint64_t random,
+                                                                   bool packs_arrays) {
   constexpr uint64_t kMostBesideText = 48;  // for each item
   const auto json = TextOfDumpedJson(in);
   if (!json) return std::unexpected(std::string(kDumpBadFormat));
   const JsonRules rules{
-      .most_bytes = json->size() + kMostBesideText * (PayloadBudget::kFreeItems + payload_bytes)};
+      .most_bytes = json->size() + kMostBesideText * (PayloadBudget::kFreeItems + payload_bytes),
+      .packs_arrays = packs_arrays};
   const auto tree = ParseJsonTree(*json, rules);
   auto items = tree ? JsonEditor::NewDocument(*tree, rules, random) : std::unexpected(tree.error());
   if (items) return *std::move(items);

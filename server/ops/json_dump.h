@@ -16,6 +16,7 @@ void AppendDumpedJson(JsonDocument document, std::string& out);
 // Accepts any bytes. `random` is as for a JsonEditor. An error is the text of a reply.
 std::expected<cluster::ElementsChange, std::string> ReadDumpedJson(ModuleReader& in,
                                                                    size_t payload_bytes,
-                                                                   uint64_t random);
+                                                                   uint64_t random,
+                                                                   bool packs_arrays);
 
 }  // namespace cartwheel::server

@@ -68,7 +68,8 @@ struct JsonMeasures {
   int64_t depth = 0;
 
   void Add(JsonDocument& document, const JsonNode& node) {
-    bytes += static_cast<int64_t>(node.name.size() + node.text.size() + kBesideJsonItem);
+    bytes += static_cast<int64_t>(node.text.size() +
+                                  (node.is_in_run ? 1 : node.name.size() + kBesideJsonItem));
     depth = std::max<int64_t>(depth, node.depth);
     JsonNodes children;
     document.Slice(node, 0, UINT64_MAX, children);

@@ -49,6 +49,7 @@ class NestedMatches {
   // `place` is where `old` is in the new value.
   void SetWithin(const JsonNode& old, JsonTree& place) {
     if (names_.contains(old.name)) merges_ ? MergeIntoTree(place, value_) : void(place = value_);
+    if (old.is_array()) UnpackRuns(place);
     if (auto* const array = place.if_array()) {
       int64_t index = 0;
       for (JsonTree& element : *array) Visit(document_.Element(old, index++), element);
@@ -145,12 +146,26 @@ void RoundAsAsked(JsonCall& call, std::string_view name, JsonTree& tree) {
     call.Fail("OVERFLOW", "value out of range for " + std::string(format->first));
 }
 
+// Whether a JSON.SET is going to replace the whole document, with a text that needs slices.
+bool SetsInSlices(const JsonCall& call) {
+  const Args args = call.op.args;
+  if (args[2].size() <= call.in.most_text_at_once) return false;
+  const JsonPath path = call.PathAt(1);
+  return !path.error && path.is_root() &&
+         (args.size() == 3 ||
+          (args.size() == 4 && EqualsIgnoreCase(args[3], call.exists() ? "xx" : "nx")));
+}
+
 }  // namespace
 
 void JsonSet(JsonCall& call) {
   const Args args = call.op.args;
   if (call.is_of_valkey() && args.size() > 4)
     return call.Fail("ERR", "wrong number of arguments for 'json.set' command");
+  if (SetsInSlices(call)) {
+    call.ReplaceDocumentInSlices(args[2], "json.set");
+    return call.reply.Ok();
+  }
   JsonTree tree = call.TreeAt(2);
   JsonSetting setting;
   for (size_t i = 3; i < args.size(); ++i) {

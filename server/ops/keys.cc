@@ -251,8 +251,9 @@ void Apply(const RestoreOp& op, const OpInput& in, OpOutput& out) {
     return out.reply.Error("BUSYKEY Target key name already exists.");
   }
   if (!op.ttl_ms) return out.reply.Error(op.ttl_ms.error());
-  auto restored = DecodeRedisDump(op.payload, in.max_string_bytes,
-                                  in.random + static_cast<uint64_t>(in.now_ms));
+  auto restored =
+      DecodeRedisDump(op.payload, in.max_string_bytes, in.random + static_cast<uint64_t>(in.now_ms),
+                      in.are_members_exact);
   if (!restored) return out.reply.Error(restored.error());
   const bool expires = *op.ttl_ms != 0;
   const auto expire_at = AbsoluteMs(op.absolute ? 0 : in.now_ms, *op.ttl_ms, /*seconds=*/false);

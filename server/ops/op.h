@@ -3,12 +3,13 @@
 // An operation is the parsed form of a command that works on keys. Applying it is a pure function
 //   (values of its keys, operation, time) -> (changes of its keys, reply)
 // so that the same operation runs for a client, inside EXEC, at another node's coordinator and in
-// the simulator. It sees no engine, no session and no clock.
+// the simulator. It sees no engine, no session and no time but that.
 #pragma once
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,6 +22,7 @@
 #include "cluster/record/value.h"
 #include "resp/reply_writer.h"
 #include "server/ops/encoding_limits.h"
+#include "server/ops/item_source.h"
 #include "server/ops/key_event.h"
 #include "server/ops/lane.h"
 #include "server/text/args.h"
@@ -59,7 +61,8 @@ struct OpInput {
   uint64_t random = 0;    // another one for each operation
   Lane lane{};            // of the ids that it draws
   bool may_wait = false;  // the client can be made to wait for what a blocking operation wants
-  bool copies_in_slices = false;  // the first key is too large to be copied at once
+  bool copies_in_slices = false;        // the first key is too large to be copied at once
+  size_t most_text_at_once = SIZE_MAX;  // a longer document goes to OpOutput::items_follow
   KeyUse use{};
   uint64_t token = 0;  // for DYN.TOKEN; 0: this node does not decide
   // Of an operation that knows of siblings: everything that is known of its key, and what the
@@ -67,8 +70,9 @@ struct OpInput {
   const cluster::Container* container = nullptr;
   const InPages* pages = nullptr;  // if it is a root that shows them
   const cluster::Identities* identities = nullptr;
-  EstimateCache* estimates = nullptr;  // optional: it saves work, and changes no reply
-  bool are_members_exact = true;       // see Replica
+  EstimateCache* estimates = nullptr;   // optional: it saves work, and changes no reply
+  bool are_members_exact = true;        // see Replica
+  int64_t (*stopwatch_us)() = nullptr;  // only to count work that a library does not tell
 };
 
 struct OpOutput {
@@ -80,7 +84,8 @@ struct OpOutput {
   std::vector<std::string> more_keys{};
   // The reply comes later: nothing was there that a blocking operation could take.
   bool waits = false;
-  bool copy_follows = false;  // of the first key to the second, in slices
+  bool copy_follows = false;                   // of the first key to the second, in slices
+  std::unique_ptr<ItemSource> items_follow{};  // in slices, which replace the only key
   size_t siblings_shown = 0;
   size_t siblings_to_warn_of = 0;  // that the key gets, if they have become many just now
   bool is_wrong_type = false;

@@ -93,8 +93,8 @@ std::string EncodeRedisDump(const cluster::Value& value, cluster::Collection* co
 }
 
 std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view payload,
-                                                          size_t max_string_bytes,
-                                                          uint64_t random) {
+                                                          size_t max_string_bytes, uint64_t random,
+                                                          bool packs_arrays) {
   const std::optional<CheckedDump> dump = CheckFooter(payload);
   if (!dump) return std::unexpected(std::string(kDumpVersionOrChecksum));
   RdbReader in(dump->content);
@@ -104,7 +104,8 @@ std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view paylo
   }
   if (const uint64_t id = object == RdbObject::kModule ? in.Length() : 0; IsKnownModule(id)) {
     ModuleReader fields(in, id, max_string_bytes);
-    if (id - fields.version() == kJsonModule) return ReadDumpedJson(fields, payload.size(), random);
+    if (id - fields.version() == kJsonModule)
+      return ReadDumpedJson(fields, payload.size(), random, packs_arrays);
     auto filter = ReadDumpedFilter(fields);
     if (!filter) return std::unexpected(std::string(filter.error()));
     return RestoredFilter{*std::move(filter)};

@@ -48,10 +48,12 @@ using RestoredValue = std::variant<std::string, cluster::ElementsChange, Restore
 
 // Takes payloads of Redis up to 8 and Valkey up to 9, and trusts none of their bytes. On an error
 // one of the replies above, or one that names the type that does not exist here. A payload with a
-// string longer than `max_string_bytes` is a bad format. `random` is for the ids in a document.
+// string longer than `max_string_bytes` is a bad format. `random` is for the ids in a document, and
+// `packs_arrays` as in JsonRules.
 std::expected<RestoredValue, std::string> DecodeRedisDump(std::string_view payload,
                                                           size_t max_string_bytes,
-                                                          uint64_t random = 0);
+                                                          uint64_t random = 0,
+                                                          bool packs_arrays = true);
 
 // Takes a payload with some of the nodes of a stream (dumped_stream.h).
 std::expected<cluster::ElementsChange, std::string_view> DecodePartOfStream(

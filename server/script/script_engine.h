@@ -111,7 +111,8 @@ class ScriptEngine {
   Options options_;
   std::unique_ptr<Interpreter> interpreter_;
   std::unordered_map<std::string_view, std::unique_ptr<Script>> by_sha_;
-  std::unordered_map<std::string_view, Script*, storage::NameHash> by_body_;  // saves EVAL the digest
+  std::unordered_map<std::string_view, Script*, storage::NameHash>
+      by_body_;  // saves EVAL the digest
   size_t text_bytes_ = 0;
   FunctionLibraries functions_;
 

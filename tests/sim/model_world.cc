@@ -5,10 +5,14 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cluster/members/own_absence.h"
 #include "server/text/text.h"
@@ -37,6 +41,9 @@ constexpr int64_t kLongestRepairUs = 180 * kSecond;
 // a few members, and I of a few ids.
 constexpr std::string_view kKinds = "SCLEZHXJB";
 constexpr size_t kKeysOfKind = 3;
+// With the smallest pages it is written in slices.
+const std::string kSetsPackedArray =
+    fmt::format(R"(JSON.SET J $ {{"n":0,"a":[{}]}})", fmt::join(std::views::iota(0, 200), ","));
 const Patterns kOnOneKey = {"SET S V",
                             "APPEND S V",
                             "SETRANGE S 300 V",
@@ -74,6 +81,9 @@ const Patterns kOnOneKey = {"SET S V",
                             R"(JSON.SET J $ {"a":[1,{"n":2}],"n":0})",
                             R"(JSON.MERGE J $ {"a":[],"o":{"n":1}})",
                             "JSON.SET J M [[0,1,2,3,4,5,6,7,8,9],[0,1,2,3,4,5,6,7,8,9]]",
+                            kSetsPackedArray,
+                            "JSON.DEL J $.a[0:130]",
+                            "JSON.SET J $.a[1] 5",
                             "JSON.ARRINSERT J $..* 0 3 4",
                             "JSON.ARRPOP J $.a",
                             "JSON.NUMINCRBY J $..n 1",

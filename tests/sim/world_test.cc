@@ -3,12 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/base/rendezvous.h"
 #include "server/text/log.h"
+#include "storage/keyed_hash.h"
 #include "tests/sim/item_world.h"
 #include "tests/sim/model_world.h"
 #include "tests/sim/page_world.h"
-#include "storage/keyed_hash.h"
-#include "cluster/base/rendezvous.h"
 
 namespace cartwheel::sim::world_test {
 namespace {

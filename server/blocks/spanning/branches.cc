@@ -122,8 +122,8 @@ bool Branches::MayEnd(const Step& step, Open& open) {
 }
 
 // Whether nothing can write a flushed key behind the branch's patterns. A coordinator that lacks
-// keys may lack an intent too, a partition may have moved here with one, and a large COPY may still
-// write its slices.
+// keys may lack an intent too, and a partition may have moved here with one. It cancels the sliced
+// writes of those keys, since new ones may never stop beginning.
 bool Branches::MayFlush(const Step& step, const Branch& branch) {
   if (branch.flushed().none()) return true;
   cluster::PartitionSet partitions;
@@ -140,7 +140,11 @@ bool Branches::MayFlush(const Step& step, const Branch& branch) {
            !cluster::IsBlockRecord(name.ref.key) && branch.flushed()[name.ref.database] &&
            partitions[cluster::PartitionOfKey(name.ref.key)];
   };
-  return !replica_.page_work().has_holds() && std::ranges::none_of(records.all(), is_in_the_way);
+  if (std::ranges::any_of(records.all(), is_in_the_way)) return false;
+  replica_.page_work().CancelHolds([&](const cluster::KeyRef& ref) {
+    return branch.flushed()[ref.database] && partitions[cluster::PartitionOfKey(ref.key)];
+  });
+  return true;
 }
 
 bool Branches::HasAllKeys(const Step& step, cluster::Partition partition) {

@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::string_view kBackupMagic = "cartwheel backup";
 constexpr uint8_t kBackupFormat = 1;
+// The same bytes, in a file that release 0.4 must not restore (new_formats.h).
+constexpr uint8_t kBackupOfNewFormats = 2;
 constexpr size_t kTimeInNameBytes = 19;
 constexpr const char* kLatestName = "latest";
 
@@ -35,7 +37,8 @@ OrError<std::string> ContentOf(const std::string& name, std::string_view file) {
   const std::string_view summed = file.substr(0, file.size() - 8);
   if (Crc64(summed, Crc64(name)) != cluster::LoadLittle<8>(&file[summed.size()]))
     return FaultOfFile(name, "has a wrong checksum");
-  if (file[kBackupMagic.size()] != kBackupFormat) return FaultOfFile(name, "is of a later release");
+  if (static_cast<uint8_t>(file[kBackupMagic.size()]) > kBackupOfNewFormats)
+    return FaultOfFile(name, "is of a later release");
   const std::string_view frame = summed.substr(kBackupMagic.size() + 1);
   const uint64_t size = ZSTD_getFrameContentSize(frame.data(), frame.size());
   std::string content(size <= kLargestContent ? size : 0, '\0');
@@ -86,9 +89,10 @@ std::string BackupHead::Encode() const {
   return bytes;
 }
 
-OrError<> WriteBackupFile(FileStore& store, const std::string& name, std::string_view content) {
+OrError<> WriteBackupFile(FileStore& store, const std::string& name, std::string_view content,
+                          bool has_new_formats) {
   std::string file(kBackupMagic);
-  file += static_cast<char>(kBackupFormat);
+  file += static_cast<char>(has_new_formats ? kBackupOfNewFormats : kBackupFormat);
   const size_t head = file.size();
   file.resize(head + ZSTD_compressBound(content.size()));
   const size_t size =

@@ -55,7 +55,8 @@ struct LatestBackup {
   int64_t before_flush_ms = 0;  // the moments up to this time were taken before the last flush
 };
 
-OrError<> WriteBackupFile(FileStore& store, const std::string& name, std::string_view content);
+OrError<> WriteBackupFile(FileStore& store, const std::string& name, std::string_view content,
+                          bool has_new_formats = false);
 // Passes the pieces of each part to `take`, in order. An error names the file.
 using TakePieces = std::function<OrError<>(std::string_view)>;
 OrError<BackupHead> ReadBackup(FileStore& store, const BackupName& name, const TakePieces& take);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/features/moment/piece.h"
+
 namespace cartwheel::server {
 namespace {
 
@@ -17,7 +19,7 @@ std::optional<std::string> Upload::Read(Now now) {
   const std::string pieces = reader_.Take(now);
   bytes_ += pieces.size();
   if (!part_.empty() && part_.size() + pieces.size() > kPartBytes) {
-    Queue(name_.OfPart(++parts_), std::exchange(part_, {}));
+    Queue(name_.OfPart(++parts_), std::exchange(part_, {}), 0);
     part_.reserve(kPartBytes);
   }
   part_ += pieces;
@@ -49,14 +51,16 @@ std::string Upload::AskForSlice(Now now) {
 
 void Upload::Finish(BackupHead head) {
   head.earlier_parts = parts_;
-  Queue(name_.Text(), head.Encode() + part_);
+  const std::string encoded = head.Encode();
+  Queue(name_.Text(), encoded + part_, encoded.size());
 }
 
-void Upload::Queue(std::string name, std::string content) {
+void Upload::Queue(std::string name, std::string content, size_t pieces_at) {
   constexpr size_t kBytesOfJob = 4096;  // so many small files cannot pile up either
   const size_t bytes = kBytesOfJob + content.size();
-  queue_.Add({[name = std::move(name), content = std::move(content)](FileStore& store) {
-                return WriteBackupFile(store, name, content);
+  queue_.Add({[name = std::move(name), content = std::move(content), pieces_at](FileStore& store) {
+                return WriteBackupFile(store, name, content,
+                                       HaveNewFormats(std::string_view(content).substr(pieces_at)));
               },
               bytes});
 }

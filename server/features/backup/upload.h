@@ -38,7 +38,7 @@ class Upload {
 
  private:
   std::string AskForSlice(Now now);
-  void Queue(std::string name, std::string content);
+  void Queue(std::string name, std::string content, size_t pieces_at);
 
   MomentReader reader_;
   BackupName name_;

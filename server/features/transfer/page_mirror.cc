@@ -14,7 +14,8 @@ uint64_t DigestOfItem(const cluster::Item& item) {
   const uint64_t numbers[] = {std::bit_cast<uint64_t>(item.score),
                               static_cast<uint64_t>(item.expire_at)};
   return storage::KeyedHash(item.value) ^
-         std::rotl(storage::KeyedHash({reinterpret_cast<const char*>(numbers), sizeof(numbers)}), 1);
+         std::rotl(storage::KeyedHash({reinterpret_cast<const char*>(numbers), sizeof(numbers)}),
+                   1);
 }
 
 }  // namespace

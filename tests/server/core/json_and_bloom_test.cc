@@ -135,8 +135,9 @@ TEST_F(JsonAndBloom, AnImportComparesDocumentsByTheirValues) {
 class JsonAndBloomInACut : public testing::TestWithParam<int> {
  protected:
   JsonAndBloomInACut() {
-    Say(0, fmt::format(R"(JSON.SET j $ '{{"o":{{"n":0}},"a":[0],"more":[{}]}}')",
-                       fmt::join(std::vector<int>(static_cast<size_t>(GetParam())), ",")));
+    Say(0, fmt::format(
+               R"(JSON.SET j $ '{{"o":{{"n":0}},"a":[0],"more":[{}]}}')",
+               fmt::join(std::vector<std::string>(static_cast<size_t>(GetParam()), "null"), ",")));
     Say(0, fmt::format("BF.RESERVE b 1e-6 {}", 10 + GetParam()));
   }
   std::string Say(size_t node, const std::string& line) {

@@ -6,7 +6,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/record/container_codec.h"
 #include "server/features/backup/pruning.h"
+#include "server/features/moment/piece.h"
 #include "tests/storage/storage_testing.h"
 
 namespace cartwheel::server::catalog_test {
@@ -93,6 +95,26 @@ TEST_F(BackupFiles, EachFlippedByteAndAnotherNameAreNoticed) {
   }
   ASSERT_TRUE(store_->Put(names_[1].Text(), sound));
   EXPECT_FALSE(VerifyBackup(*store_, names_[1]));
+}
+
+TEST_F(BackupFiles, AFileWithAPackedArrayIsKnownAndIsRead) {
+  using namespace std::string_view_literals;
+  const auto pieces_with = [](std::string_view name) {
+    const cluster::Dot dot{cluster::ActorId{1}, 1};
+    cluster::Container document;
+    cluster::Put(document, cluster::Element{
+                               .dot = dot, .hlc = {}, .type = cluster::Type::kJson, .name = name});
+    std::string container;
+    cluster::EncodeToMessage(document, container);
+    std::string pieces;
+    AppendPiece({Piece::Kind::kRecord, FirstStoreKeyOf(0), {}, container}, pieces);
+    return pieces;
+  };
+  const std::string plain = pieces_with("\0\0\0\0\0\0\1\x80\0\0\0\0\0"sv);
+  EXPECT_FALSE(HaveNewFormats(plain));
+  EXPECT_TRUE(HaveNewFormats(plain + pieces_with("\0\0\0\0\0\0\1\0r\0\0\0\0\0\0"sv)));
+  ASSERT_TRUE(WriteBackupFile(*store_, names_[0].Text(), BackupHead().Encode(), true));
+  EXPECT_TRUE(ReadBackup(*store_, names_[0], [](std::string_view) { return OrError<>(); }));
 }
 
 TEST_F(BackupFiles, PruningKeepsWhatTheOldestTimeNeeds) {

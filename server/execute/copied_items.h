@@ -1,0 +1,37 @@
+// The items of a large collection, for the slices of a COPY, RENAME or MOVE.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "cluster/record/value.h"
+#include "cluster/replica/replica.h"
+#include "server/ops/item_source.h"
+
+namespace cartwheel::server {
+
+class CopiedItems final : public ItemSource {
+ public:
+  // The key is `value`, has so many items, and is held while this object is used.
+  CopiedItems(cluster::Replica& store, const cluster::KeyRef& ref, const cluster::Value& value,
+              uint64_t items)
+      : ItemSource(value.type, value.expire_at),
+        store_(store),
+        database_(ref.database),
+        name_(ref.key),
+        items_(items) {}
+
+  std::expected<bool, std::string> Next(size_t bytes, int64_t now_ms,
+                                        cluster::ElementsChange& slice) override;
+
+ private:
+  bool LoadWhole(int64_t now_ms, cluster::Loaded& root);
+
+  cluster::Replica& store_;
+  cluster::Database database_;
+  std::string name_;
+  uint64_t items_;
+  uint64_t copied_ = 0;
+};
+
+}  // namespace cartwheel::server
