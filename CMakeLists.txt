@@ -130,6 +130,8 @@ cartwheel_precompile(server <fmt/format.h>)
 target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
   PRIVATE ${LZF_LIBRARY} PkgConfig::XXHASH PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT
     PkgConfig::CURL PkgConfig::ZSTD PkgConfig::PUGIXML ${RE2_LIBRARY})
+# Debian's Boost.Beast uses std::aligned_storage, and clang holds that against the source that includes it.
+set_source_files_properties(server/watch/http.cc PROPERTIES COMPILE_OPTIONS -Wno-deprecated-declarations)
 
 add_executable(cartwheel-server server/main.cc)
 target_link_libraries(cartwheel-server PRIVATE server)
