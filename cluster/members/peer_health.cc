@@ -60,6 +60,7 @@ int64_t PeerHealth::NoteWork(NodeId node, int64_t worked_us, int64_t now_us) {
   Link* const link = peers_.Find(node);
   if (link == nullptr) return 0;
   Heard(node, now_us);
+  if (worked_us > 0) link->kept_at_us = now_us;
   const auto before_us = std::exchange(link->worked_at_us, now_us);
   return before_us ? std::min(worked_us, now_us - *before_us) : worked_us;
 }
@@ -67,6 +68,11 @@ int64_t PeerHealth::NoteWork(NodeId node, int64_t worked_us, int64_t now_us) {
 std::optional<int64_t> PeerHealth::WorkedAt(NodeId node) const {
   const Link* const link = peers_.Find(node);
   return link == nullptr ? std::nullopt : link->worked_at_us;
+}
+
+bool PeerHealth::WasKeptFromAnswering(NodeId node, int64_t since_us) const {
+  const Link* const link = peers_.Find(node);
+  return link != nullptr && link->kept_at_us >= since_us;
 }
 
 int64_t PeerHealth::OwesAnswerSince(NodeId node, int64_t asked_us) const {

@@ -56,6 +56,9 @@ class PeerHealth {
   int64_t NoteWork(NodeId node, int64_t worked_us, int64_t now_us);
   // Returns the time of the last NoteWork, or nullopt if there was none since the link came up.
   std::optional<int64_t> WorkedAt(NodeId node) const;
+  // Whether the peer has said, at `since_us` or later, that work keeps it from answering. A peer
+  // that answers, and only keeps a forwarded command, does not say that.
+  bool WasKeptFromAnswering(NodeId node, int64_t since_us) const;
   // Returns the time from which the timeout of a question to the peer counts. That is `asked_us`,
   // or the peer's last report of long work if that is later (by at most kLongestWorkUs). For a peer
   // in another region, the round trip is added.
@@ -106,6 +109,7 @@ class PeerHealth {
     int64_t heard_us = 0;
     int64_t unheard_us = 0;  // for how long since `heard_us` this node was too busy to listen
     std::optional<int64_t> worked_at_us;
+    int64_t kept_at_us = INT64_MIN;  // see WasKeptFromAnswering
   };
 
   void Silence(NodeId node, Link& link);

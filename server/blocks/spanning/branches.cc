@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/members/work_notice.h"
 #include "cluster/wire/change_codec.h"
 #include "server/blocks/spanning/sweep.h"
 #include "server/peers/cluster_errors.h"
@@ -106,6 +107,7 @@ Branches::Open* Branches::Find(const Step& step) {
       (found->second.term != step.term && !IsPlanted(Mutation::kCommitsUnderOldTerm)))
     return nullptr;
   found->second.idle_beats = 0;
+  found->second.idle_since_us = INT64_MAX;
   return &found->second;
 }
 
@@ -173,13 +175,17 @@ void Branches::PeerDown(cluster::NodeId peer) {
   std::erase_if(open_, [peer](const auto& each) { return each.second.gateway == peer; });
 }
 
-// A gateway in a long turn renews nothing, but says that it is at work.
+// A gateway in a long turn renews nothing, but says so. That it keeps a forwarded command is no
+// excuse: the command may wait for an intent that only the end of the branch can free.
 void Branches::Beat(cluster::Time now) {
   const int64_t since_us = std::exchange(last_beat_us_, now.monotonic_us);
+  // Of two turns, one renews.
+  const int64_t oldest_excused_us = now.monotonic_us - 2 * cluster::kLongestWorkUs;
   for (auto& [id, open] : open_) {
-    const bool is_at_work =
-        open.gateway != node_.self() && node_.peers().health().WorkedAt(open.gateway) >= since_us;
-    open.idle_beats = is_at_work ? 0 : open.idle_beats + 1;
+    open.idle_since_us = std::min(open.idle_since_us, now.monotonic_us);
+    const bool is_excused = open.idle_since_us > oldest_excused_us &&
+                            node_.peers().health().WasKeptFromAnswering(open.gateway, since_us);
+    open.idle_beats += is_excused ? 0 : 1;
   }
   std::erase_if(open_, [this](const auto& each) {
     const Open& open = each.second;

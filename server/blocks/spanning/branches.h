@@ -40,6 +40,7 @@ class Branches {
     cluster::Term term;
     bool is_prepared = false;
     uint32_t idle_beats = 0;
+    int64_t idle_since_us = INT64_MAX;  // the first beat after its last step
   };
   class Writes;
 

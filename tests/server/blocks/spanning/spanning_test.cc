@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/members/work_notice.h"
 #include "tests/random.h"
 #include "tests/server/cluster_tester.h"
 
@@ -88,6 +89,15 @@ class Spanning : public testing::Test {
     HopUntil([&] { return HoldsAt(coordinator).records() > 0; });
     nodes_.Stall(gateway_);
     nodes_.Settle();
+  }
+  // Lets time pass, in which A's coordinator hears from the gateway only that it is at work.
+  void HearOfWork(int64_t worked_us, int64_t for_us) {
+    ServerTester& anchor = nodes_.at(OfA());
+    for (; for_us > 0; for_us -= cluster::kNoticeEveryUs) {
+      anchor.server().parts().member.node().peers().health().NoteWork(
+          ClusterTester::IdOf(gateway_), worked_us, anchor.now().monotonic_us);
+      nodes_.Advance(cluster::kNoticeEveryUs);
+    }
   }
   // Sets `count` keys on all teams, and as many in the slot of A.
   void Fill(int count) {
@@ -632,6 +642,28 @@ TEST_F(Spanning, ASlowGatewayCommitsAfterItsIntentWasAskedAbout) {
   nodes_.Advance(2 * kSecond);
   EXPECT_EQ(PayersReply(), "+OK\r\n");
   EXPECT_EQ(Run("MGET A B"), "1) \"99\"\n2) \"101\"");
+}
+
+TEST_F(Spanning, ABranchWaitsForTwoOfTheLongestTurnsOfItsGateway) {
+  Run("MSET A 100 B 100");
+  Pay();
+  StallWithRecordAt(OfB());
+  HearOfWork(cluster::kLongWorkUs, 2 * cluster::kLongestWorkUs - kSecond);
+  EXPECT_EQ(HoldsAt(OfB()).records(), 1U);
+  HearOfWork(cluster::kLongWorkUs, 3 * kSecond);
+  EXPECT_EQ(HoldsAt(OfB()).records(), 0U);
+  nodes_.Resume(gateway_);
+}
+
+// The command that the gateway keeps may itself wait for the block's intent.
+TEST_F(Spanning, ABranchDoesNotWaitForAGatewayThatOnlyKeepsACommand) {
+  Run("MSET A 100 B 100");
+  Pay();
+  StallWithRecordAt(OfB());
+  HearOfWork(/*worked_us=*/0, 2 * kSecond);
+  EXPECT_EQ(HoldsAt(OfB()).records(), 0U);
+  EXPECT_EQ(Run(OfB(), "GET B"), "\"100\"");
+  nodes_.Resume(gateway_);
 }
 
 TEST_F(Spanning, AnAnchorDoesNotCommitAfterItsSuccessorHasAbortedTheBlock) {
