@@ -7,7 +7,7 @@
 namespace cartwheel::storage {
 namespace {
 
-constexpr HashKey FirstHashKey() {
+consteval HashKey FirstHashKey() noexcept {
   constexpr uint64_t kMultiplier = 6364136223846793005;  // Knuth's, of MMIX
   HashKey key{};
   uint64_t state = 0;
@@ -28,7 +28,8 @@ void UseHashKey(const HashKey& key) {
 
 // The key is XXH3's whole secret. A seed would not do, since it is only added to the public one.
 uint64_t KeyedHash(std::string_view bytes) {
-  if (bytes.size() > XXH3_MIDSIZE_MAX) [[unlikely]]
+  constexpr size_t kMostWithoutVectors = 240;  // XXH3 has other code for longer inputs
+  if (bytes.size() > kMostWithoutVectors) [[unlikely]]
     return ChecksumWithSecret(bytes, hash_key);
   return XXH3_64bits_withSecret(bytes.data(), bytes.size(), hash_key.data(), hash_key.size());
 }

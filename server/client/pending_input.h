@@ -27,23 +27,25 @@ class PendingInput {
     if (size() > kKeptBytes && consumed_ + bytes > capacity())
       buffer_.reserve(consumed_ + bytes + kKeptBytes);
   }
-  // Returns what keeps `part` of the running request valid after its Consume. That is this buffer
-  // if `part` lies in it. Otherwise it is a copy, and `part` becomes a view of that.
-  std::shared_ptr<std::string> Keep(std::string_view& part) {
+  // Returns what keeps `part` of the running request valid. That is the whole buffer if `part` lies
+  // in it, and it must then live until the request is consumed. Otherwise it is a copy, and `part`
+  // becomes a view of that.
+  std::unique_ptr<std::string> Keep(std::string_view& part) {
     const std::less<> is_before;
-    if (!is_before(part.data(), buffer_.data()) &&
-        is_before(part.data(), buffer_.data() + buffer_.size()))
-      return heir_ = std::make_shared<std::string>();
-    auto copy = std::make_shared<std::string>(part);
-    part = *copy;
-    return copy;
+    const std::string_view pending = bytes();
+    if (is_before(part.data(), pending.data()) ||
+        !is_before(part.data(), pending.data() + pending.size())) {
+      auto copy = std::make_unique<std::string>(part);
+      part = *copy;
+      return copy;
+    }
+    given_away_ = static_cast<size_t>(part.data() - pending.data()) + part.size();
+    consumed_ = 0;
+    return std::make_unique<std::string>(
+        std::exchange(buffer_, std::string(pending.substr(given_away_))));
   }
   void Consume(size_t count) {
-    consumed_ += count;
-    if (heir_ != nullptr) [[unlikely]] {
-      *std::exchange(heir_, nullptr) = std::exchange(buffer_, std::string(bytes()));
-      consumed_ = 0;
-    }
+    consumed_ += count - std::exchange(given_away_, 0);
     if (consumed_ >= size()) buffer_.erase(0, std::exchange(consumed_, 0));
     if (buffer_.empty() && buffer_.capacity() > kKeptBytes) buffer_.shrink_to_fit();
   }
@@ -54,7 +56,7 @@ class PendingInput {
 
   std::string buffer_;
   size_t consumed_ = 0;
-  std::shared_ptr<std::string> heir_;  // gets the buffer with the next Consume
+  size_t given_away_ = 0;  // by Keep, of the bytes that the next Consume counts
 };
 
 }  // namespace cartwheel::server

@@ -142,8 +142,12 @@ uint64_t PackedArray::Slice(uint64_t first, uint64_t end, int depth, JsonNodes& 
   const auto elements_at = std::ssize(out);
   items_.Range(first_element_ + from.elements, first_element_ + to.elements,
                [&](const cluster::Item& item) { out.push_back(JsonNode::Of(item, depth)); });
-  std::ranges::inplace_merge(out.begin() + numbers_at, out.begin() + elements_at, out.end(), {},
-                             &JsonNode::name);
+  if (numbers_at < elements_at && elements_at < std::ssize(out)) {
+    const JsonNodes both(out.begin() + numbers_at, out.end());
+    const auto elements = both.begin() + (elements_at - numbers_at);
+    std::ranges::merge(both.begin(), elements, elements, both.end(), out.begin() + numbers_at, {},
+                       &JsonNode::name, &JsonNode::name);
+  }
   return holes.size();
 }
 
