@@ -1,6 +1,8 @@
 // Whole runs: a seed is a run, everything promised holds in some of them, and a run does things.
 #include "tests/sim/world.h"
 
+#include <array>
+
 #include <gtest/gtest.h>
 
 #include "cluster/base/rendezvous.h"
@@ -36,14 +38,22 @@ TEST(World, TheSameSeedIsTheSameRun) {
   EXPECT_NE(first.trace, RunQuietly({.seed = 8}).trace);
 }
 
-TEST(World, TheKeyOfTheHashReachesNoOutput) {
-  const auto trace_with_key = [](uint64_t random) {
+// Peers tell each other how much memory they use, and the size of a table depends on the key. So
+// the traces of five nodes differ in those figures. Any other order would shift the times.
+TEST(World, NoOrderOfATableReachesAnOutput) {
+  const auto run_with_key = [](uint64_t random) {
     storage::HashKey key;
     for (uint8_t& byte : key) byte = static_cast<uint8_t>(cluster::NextRandom(random));
     storage::UseHashKey(key);
-    return RunQuietly({.seed = 7, .nodes = 5}).trace;
+    const WorldResult five = RunQuietly({.seed = 7, .nodes = 5});
+    return std::array{RunQuietly({.seed = 7, .nodes = 1}).trace,
+                      RunItemWorld({.seed = 7}).trace,
+                      RunPageWorld({.seed = 7}).trace,
+                      five.acknowledged,
+                      five.failed,
+                      static_cast<uint64_t>(five.virtual_us)};
   };
-  EXPECT_EQ(trace_with_key(1), trace_with_key(2));
+  EXPECT_EQ(run_with_key(1), run_with_key(2));
 }
 
 TEST(World, EveryPropertyHoldsOnOneNode) {

@@ -331,7 +331,7 @@ TEST_F(LoneReplicaTest, RecordsWithoutCountsAreNotOpened) {
 }
 
 TEST_F(LoneReplicaTest, CountsOfALaterVersionAreNotOpened) {
-  engine_.Put(Keyspace::kMeta, "counts", "\x02 of the future");
+  engine_.Put(Keyspace::kMeta, "counts", "\x03 of the future");
   const auto newer = KeptReplica::Open(engine_, {});
   ASSERT_FALSE(newer.has_value());
   EXPECT_EQ(newer.error().kind, storage::Error::Kind::kNewerFormat);
