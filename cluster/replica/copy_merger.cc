@@ -305,7 +305,12 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
   if (!merged) return std::unexpected(merged.error());
   ReceiveAll(partition, brought, dots);
   const bool is_doubted = merged->may_differ || (gone && merged->is_cut_otherwise);
-  if (is_doubted && records_.ownership().Owns(partition) && records_.IsComplete(partition))
+  // The source of a fetched page may have missed a split, and its own doubt does not come along.
+  // The comparison waits until this replica is complete.
+  const bool is_fetched = cause == Cause::kMove && merged->changed;
+  if (records_.ownership().Owns(partition) &&
+      (is_fetched || (is_doubted && records_.IsComplete(partition))) &&
+      (doubted_.empty() || doubted_.back() != partition))
     doubted_.push_back(partition);
   // A comparison identifies a page by its first place. So if the other owner's page is split into
   // several pages here, the comparison misses the later ones. Hints bring them to that owner.

@@ -341,5 +341,22 @@ TEST_F(ComparedStore, ACollectionIsComparedIfOnlyOnePageOfASplitHasCome) {
   }
 }
 
+// Its source may have missed a split of that page.
+TEST_F(ComparedStore, APartitionIsComparedIfAPageOfItWasFetched) {
+  for (const Cause cause : {Cause::kCopy, Cause::kMove}) {
+    const bool is_fetched = cause == Cause::kMove;
+    const Dot dot{ActorId{is_fetched ? 77U : 78U}, 1};
+    Container paged;
+    Page& page = paged.paging.emplace().pages.emplace_back();
+    page.range = QuarterOf(Type::kList);
+    paged.context.Append(dot);
+    page.container.context = paged.context;
+    page.container.elements.push_back({.dot = dot, .hlc = {}, .type = Type::kList});
+    ASSERT_TRUE(store_->merger().MergeCopy({0, Key(is_fetched ? 0 : 1)}, paged, {}, kNowMs, cause));
+    ASSERT_TRUE(Commit());
+    EXPECT_EQ(store_->merger().TakeDoubted().size(), is_fetched ? 1U : 0U);
+  }
+}
+
 }  // namespace
 }  // namespace cartwheel::cluster::compared_store_test
