@@ -90,6 +90,15 @@ void ReplyWriter::Bulk(std::string_view bytes) {
   });
 }
 
+std::span<char> ReplyWriter::BulkToFill(size_t size) {
+  const size_t before = out_.size();
+  out_.resize_and_overwrite(before + kLongestHeader + size + kLineEnd.size(), [&](char* begin,
+                                                                                  size_t) {
+    return PutLineEnd(PutHeader('$', static_cast<int64_t>(size), begin + before) + size) - begin;
+  });
+  return {out_.data() + out_.size() - kLineEnd.size() - size, size};
+}
+
 void ReplyWriter::BulkInteger(int64_t value) {
   Bulk(Digits(value).text());
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -42,7 +43,9 @@ class ReplyWriter {
   void Error(std::string_view text);
   void Integer(int64_t value);
   void Bulk(std::string_view bytes);  // which are no part of the string that it writes to
-  void BulkInteger(int64_t value);    // as a bulk string of its digits
+  // Writes a bulk string, and returns its bytes for the caller to fill before the next call.
+  std::span<char> BulkToFill(size_t size);
+  void BulkInteger(int64_t value);  // as a bulk string of its digits
   void Verbatim(std::string_view text,
                 std::string_view format);   // format: "txt" or "mkd"; RESP2: a bulk string
   void Double(double value);                // RESP2: a bulk string, 17 significant digits

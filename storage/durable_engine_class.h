@@ -54,6 +54,9 @@ class DurableEngine : public Engine {
   void EditAround(Keyspace keyspace, std::string_view key, std::string_view value,
                   std::span<const Unchanged> unchanged) override;
   void Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) override;
+  bool SplicesWhole(Keyspace keyspace, std::string_view key) override {
+    return !table_.WrittenSinceSeal(keyspace, key);
+  }
   void PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Delete(Keyspace keyspace, std::string_view key) override;
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end) override;

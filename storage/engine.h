@@ -190,6 +190,9 @@ class Engine : public Reader {
     splicing.ApplyTo(value);
     Put(keyspace, key, value);
   }
+  // Whether a Splice of the key would first write its whole value, as the first one after a flush
+  // does.
+  virtual bool SplicesWhole(Keyspace /*keyspace*/, std::string_view /*key*/) { return false; }
   // As Put, for what is left of something that was deleted: like deletions it goes on when the
   // disk is full.
   virtual void PutRemains(Keyspace keyspace, std::string_view key, std::string_view value) {

@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "cluster/base/byte_fields.h"
+#include "cluster/record/chunked_value.h"
+#include "cluster/record/string_bytes.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -69,12 +71,23 @@ void BloomLayer::AppendHead(std::string& filter) const {
       .U64(std::bit_cast<uint64_t>(bits_per_item));
 }
 
-BloomLayout::BloomLayout(std::string_view filter) {
-  size_t at = sizeof(expansion);
-  if (filter.size() < at) return;
-  expansion = LoadLittle<8>(filter.data());
-  while (at + BloomLayer::kHeadBytes <= filter.size()) {
-    const auto word = [head = &filter[at]](size_t index) {
+BloomLayout::BloomLayout(const Value& filter) {
+  if (filter.chunks != nullptr && filter.unstored == nullptr) {
+    *this = filter.chunks->layout();
+    return;
+  }
+  const uint64_t length = LengthOf(filter);
+  size_t at = kFirstLayerAt;
+  if (length < at) return;
+  char buffer[BloomLayer::kHeadBytes];
+  const auto read = [&](size_t offset, size_t bytes) -> const char* {
+    if (filter.is_plain()) return &filter.bytes[offset];
+    ReadPart(filter, offset, {buffer, bytes});
+    return buffer;
+  };
+  expansion = LoadLittle<8>(read(0, at));
+  while (at + BloomLayer::kHeadBytes <= length) {
+    const auto word = [head = read(at, BloomLayer::kHeadBytes)](size_t index) {
       return LoadLittle<8>(head + 8 * index);
     };
     const BloomLayer layer{word(0),
@@ -86,14 +99,14 @@ BloomLayout::BloomLayout(std::string_view filter) {
                            at};
     if (!layer.IsSound()) break;
     layers.push_back(layer);
-    at = layer.bits_at() + layer.bytes();
+    at = layer.end();
   }
-  if (at != filter.size()) layers.clear();
+  if (at != length) layers.clear();
 }
 
 std::string UniteFilters(std::string ours, std::string_view theirs) {
-  const BloomLayout of_ours(ours);
-  const BloomLayout of_theirs(theirs);
+  const BloomLayout of_ours(Value{.bytes = ours});
+  const BloomLayout of_theirs(Value{.bytes = theirs});
   if (of_ours.layers.empty()) return std::string(theirs);
   std::vector<LayerWithBits> all;
   for (const BloomLayer& layer : of_ours.layers) all.emplace_back(layer, ours);

@@ -1,4 +1,4 @@
-// The stored form of a Bloom filter, and the union of its siblings. A filter that grows has several
+// The bytes of a Bloom filter, and the union of its siblings. A filter that grows has several
 // *layers*, and new items go into the last one. All numbers have 8 bytes.
 //
 //   the factor by which the layers grow, or 0
@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+
+#include "cluster/record/value.h"
 
 namespace cartwheel::cluster {
 
@@ -26,16 +28,22 @@ struct BloomLayer {
 
   uint64_t bytes() const { return (bits + 7) / 8; }
   size_t bits_at() const { return at + kHeadBytes; }
+  size_t end() const { return bits_at() + bytes(); }
   bool IsSound() const;
   void AppendHead(std::string& filter) const;
 };
 
 struct BloomLayout {
+  static constexpr size_t kFirstLayerAt = sizeof(uint64_t);
+
   uint64_t expansion = 0;
   boost::container::small_vector<BloomLayer, 16> layers;
 
+  BloomLayout() = default;
   // Accepts any bytes. Leaves no layers if they are ill-formed.
-  explicit BloomLayout(std::string_view filter);
+  explicit BloomLayout(const Value& filter);
+
+  size_t end() const { return layers.empty() ? kFirstLayerAt : layers.back().end(); }
 };
 
 // Returns a filter that has the items of both, and grows as `ours` does. Two layers become one if

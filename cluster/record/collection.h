@@ -16,6 +16,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "cluster/base/scan_place.h"
 #include "cluster/record/item.h"
@@ -50,6 +51,11 @@ class Collection {
   virtual std::optional<uint64_t> RankOf(std::string_view name) = 0;
   // Adds the item, or replaces the one that has its name.
   virtual void Put(const Item& item) = 0;
+  // As Put, and keeps both name and value. An atomic block that puts one item again and again then
+  // holds only its last value.
+  virtual void PutOwned(std::string_view name, std::string value) {
+    Put({.name = Keep(std::string(name)), .value = Keep(std::move(value))});
+  }
   // Returns false if no item has this name.
   virtual bool Remove(std::string_view name) = 0;
   // AddInteger adds to the integer in a field of a hash, and AddScore to the score of a member. A
@@ -80,7 +86,7 @@ class Collection {
   // Removes the items that have these ranks. The ranks must be in ascending order.
   virtual void EraseEach(std::span<const uint64_t> ranks) = 0;
 
-  // ---- a sorted set, a stream and a JSON document
+  // ---- a sorted set, a stream, a JSON document and chunks
 
   // Returns how many members have a score below `score`. With `with_equal`, members with exactly
   // that score count too.

@@ -377,6 +377,8 @@ void NoteSiblings(Container& container) {
 }
 
 ExpireAt ExpiryOfCollection(const Container& container) {
+  constexpr ExpireAt kLongAgo = 1;
+  if (container.paging && container.paging->type == Type::kRemains) return kLongAgo;
   if (container.elements.empty() || container.elements.back().type != Type::kExpiry) {
     return kNoExpiry;
   }

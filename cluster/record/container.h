@@ -145,7 +145,7 @@ struct Paging {
   // Only in a message: the pages that travel with the root.
   std::vector<Page> pages;
   // Only in a record: the first of kCollectionTypes that has items at this replica, or kString if
-  // none has.
+  // none has. It is kRemains instead of a kChunkedString without its anchor.
   Type type = Type::kString;
   // Only in a record: intervals that cover the *strays*. These are the dots of items that are in
   // the pages here, but were not added to the partition's received dots (docs/versions.md: R8).

@@ -45,7 +45,7 @@ bool HasElements(const Container& container) {
 }
 
 uint8_t FormatOfItems(Type type, bool expire) {
-  if (type == Type::kJson) return kJsonFormat;
+  if (IsSortedByName(type)) return type == Type::kJson ? kJsonFormat : kChunksFormat;
   return type == Type::kStream || expire ? kLaterElementsFormat : kElementsFormat;
 }
 
@@ -55,7 +55,7 @@ uint8_t FormatOf(const Container& container, bool is_stored) {
   if (!HasElements(container)) return kContainerFormat;
   if (container.paging) {
     const Type type = is_stored ? container.paging->type : Type::kString;
-    if (type == Type::kJson || HasTrims(container.paging->cleared)) return kLatestRootFormat;
+    if (type >= Type::kJson || HasTrims(container.paging->cleared)) return kLatestRootFormat;
     return type == Type::kStream ? kLaterRootFormat : kRootFormat;
   }
   uint8_t format = kElementsFormat;
@@ -343,7 +343,7 @@ void TakePaging(ContainerReader& in, Container& root) {
     return in.Require(paging.cleared.empty() || JoinCleared(paging.cleared, {}) == paging.cleared);
   }
   paging.type = Type{in.Byte()};
-  in.Require(paging.type <= Type::kJson);
+  in.Require(paging.type <= Type::kRemains && paging.type != Type::kBloom);
   DecisionNumber none = 0;
   TakeContext(in, paging.strays, none);
   in.Require(none == 0);
@@ -368,7 +368,7 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   const uint64_t format = head >> 4;
   if (format > kNewestFormat) return in.Fail(ContainerFault::kNewerFormat);
   const bool has_items =
-      format == kElementsFormat || format == kLaterElementsFormat || format == kJsonFormat;
+      format == kElementsFormat || format == kLaterElementsFormat || format >= kJsonFormat;
   if (has_items) known_flags |= kHasSiblings;
   if (format < kContainerFormat || (head & 0x0f & ~known_flags) != 0) {
     return in.Fail(ContainerFault::kMalformed);

@@ -23,9 +23,9 @@
 //           number of pages, of each: its range (page_range.h), container
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
 //           stored root
-//   format 8: as 4, for a root whose cleared dots have trims, or the stored root of a document
-//   format 9: as 3, for the items of a JSON document
-//   u32     stored form only: RecordChecksum of all that
+//   format 8: as 4, for a root whose cleared dots have trims, or the stored root of a document or
+//   of chunks format 9: as 3, for the items of a JSON document format 10: as 3, for chunks
+//   (chunks.h) u32     stored form only: RecordChecksum of all that
 //
 // Format 7 is another stored form of a long string (spliced_record.h).
 //
@@ -59,7 +59,8 @@ inline constexpr uint8_t kLaterElementsFormat = 5;
 inline constexpr uint8_t kLaterRootFormat = 6;
 inline constexpr uint8_t kLatestRootFormat = 8;
 inline constexpr uint8_t kJsonFormat = 9;
-inline constexpr uint8_t kNewestFormat = kJsonFormat;
+inline constexpr uint8_t kChunksFormat = 10;
+inline constexpr uint8_t kNewestFormat = kChunksFormat;
 
 enum class ContainerFault : uint8_t {
   kTooShort,

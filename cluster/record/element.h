@@ -61,7 +61,7 @@ inline bool Expires(const Element& element) {
 // Whether every element of this type carries the time of its write, which chooses among siblings.
 // Sets need no time, as a member has no value. An item of a list needs one only after LSET.
 constexpr bool HasTimedItems(Type type) {
-  return type >= Type::kSortedSet && type <= Type::kJson;
+  return type >= Type::kSortedSet && type <= Type::kChunkedString;
 }
 
 // Whether other elements with the same type and name would be versions of the same item. In a list,

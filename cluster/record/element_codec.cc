@@ -172,7 +172,7 @@ void TakeElements(ContainerReader& in, Elements& elements) {
   for (Type before = Type::kString; in.ok(); head = in.Byte()) {
     const auto type_byte = static_cast<uint8_t>(head & ~kTypeFollows);
     const Type type = TypeOfByte(type_byte);
-    in.Require(type > before && type <= Type::kJson);
+    in.Require(type > before && type <= Type::kChunkedString);
     TakeElementsOfType(in, type_byte, elements);
     if ((head & kTypeFollows) == 0) break;
     before = type;

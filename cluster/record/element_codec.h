@@ -6,7 +6,7 @@
 //   then for each element: varint length of the rest of the element, one byte with the flags and
 //     the length of the head, the head, the name, the value
 //   the head
-//     name      in a hash, a stream or a document: varint length of the name
+//     name      in all but a list, a set and a sorted set: varint length of the name
 //     order     sorted set: varint zigzag of the score times 2 if it is an integer; else 1 and u64
 //               list: the same for the distance in units of kPlaceStep; else 1 and varint zigzag
 //               other types: varint zigzag of the distance
@@ -84,7 +84,7 @@ struct ElementBase {
   explicit ElementBase(std::span<const Element> elements);
 
   bool has_clock() const { return HasTimedItems(type); }
-  bool has_names_and_values() const { return type >= Type::kHash && type <= Type::kJson; }
+  bool has_names_and_values() const { return type >= Type::kHash && type <= Type::kChunkedString; }
   uint8_t type_byte() const {
     if (type == Type::kJson) return kJsonItems;
     return has_expiries ? kExpiringFields : static_cast<uint8_t>(type);

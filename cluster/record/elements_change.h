@@ -85,7 +85,7 @@ struct ElementsChange {
     if (type == Type::kSortedSet) order = OrderOf(item.score);
     if (type == Type::kList) order = kMiddlePlace + order * kPlaceStep;
     if (type == Type::kStream) order = OrderOfStreamItem(item.name);
-    if (type == Type::kJson) order = 0;
+    if (IsSortedByName(type)) order = 0;
     puts.push_back({.order = order,
                     .name = OwnCopy(item.name),
                     .value = OwnCopy(item.value),

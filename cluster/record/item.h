@@ -3,7 +3,7 @@
 // The order of a sorted set's member comes from its score. In a list, a push takes the next order
 // at its end of the list, at a distance that leaves room for later insertions. The fields of a hash
 // and the members of a set are numbered as they were added. The order of a stream's item follows
-// from its name (stream_item.h). All items of a JSON document have the order 0.
+// from its name (stream_item.h). All items of a JSON document, and all chunks, have the order 0.
 #pragma once
 
 #include <bit>

@@ -17,7 +17,16 @@ constexpr bool IsOfPackedArray(std::string_view name) {
 }
 
 inline bool HasNewFormat(const Element& element) {
-  return element.type == Type::kJson && IsOfPackedArray(element.name);
+  return IsChunked(element.type) || (element.type == Type::kJson && IsOfPackedArray(element.name));
+}
+
+// Whether a page may not begin at this place in 0.4, which knows no second hash of a name.
+constexpr bool IsNewBorder(ItemPlace border) {
+  return border.tiebreak != 0 || (border.fine != 0 && border >= kFirstListPlace);
+}
+
+constexpr bool HasNewBorder(PageRange range) {
+  return IsNewBorder(range.first) || IsNewBorder(range.last.next());
 }
 
 }  // namespace cartwheel::cluster

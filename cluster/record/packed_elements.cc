@@ -191,7 +191,7 @@ void PeekElements(std::string_view bytes, const ActorTable& actors, PackedElemen
     head = in.Byte();
   }
   const Type type = TypeOfByte(head);
-  if (type == Type::kString || type > Type::kJson) return;
+  if (type == Type::kString || type > Type::kChunkedString) return;
   packed.count = in.Varint();
   packed.base_bytes = in.rest();
   packed.base = TakeElementBase(in, head);

@@ -38,6 +38,7 @@ std::span<const Element> ElementsNear(const Elements& elements, PageRange range)
 // Returns the place at which a page can be cut between two items, if there is one.
 std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind) {
   if (before.coarse != behind.coarse) return ItemPlace(behind.coarse);
+  if (before.fine != behind.fine) return ItemPlace(behind.coarse, behind.fine);
   return before == behind ? std::nullopt : std::optional(behind);
 }
 
@@ -97,7 +98,7 @@ std::vector<Page> Cut(const Container& page, PageRange range, std::span<const It
   const auto index_at = [cuts](ItemPlace place) {
     return static_cast<size_t>(std::ranges::upper_bound(cuts, place) - cuts.begin());
   };
-  const auto is_coarse = [](ItemPlace border) { return border.fine == 0; };
+  const auto is_coarse = [](ItemPlace border) { return border == ItemPlace(border.coarse); };
   const bool are_coarse = is_coarse(range.first) && is_coarse(range.last.next()) &&
                           std::ranges::all_of(cuts, is_coarse);
   std::vector<std::pair<const Element*, size_t>> placed;
@@ -135,6 +136,16 @@ bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts) {
 
 Container PartOf(const Container& page, PageRange range) {
   return std::move(Cut(page, range, {}).front().container);
+}
+
+void JoinPages(Container& page, const Container& other) {
+  page.elements.insert(page.elements.end(), other.elements.begin(), other.elements.end());
+  PutInOrder(page.elements);
+  for (const ElementCounter& each : other.element_counters)
+    MakeCounter(page.element_counters, each.type, each.name).counter = each.counter;
+  page.has_siblings |= other.has_siblings;
+  page.context.Join(other.context);
+  page.own_contiguous = false;
 }
 
 std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) {

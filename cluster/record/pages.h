@@ -1,7 +1,8 @@
 // A large collection as a root and pages, each a container and a record of its own.
 //
 // The context of a page holds for every part of the page's range. So a page can be cut at any
-// place, and each part gets the whole context (docs/versions.md: R7). Pages are never joined.
+// place, and each part gets the whole context (docs/versions.md: R7). Pages with one context can
+// be joined again.
 #pragma once
 
 #include <cstddef>
@@ -35,6 +36,9 @@ std::vector<Page> Cut(const Container& page, PageRange range, std::span<const It
 // place.
 bool AreCutsOf(PageRange range, std::span<const ItemPlace> cuts);
 Container PartOf(const Container& page, PageRange range);
+// Adds the items and the context of `other`, a page of other places, to `page`. The caller knows
+// that both contexts hold for the places of both.
+void JoinPages(Container& page, const Container& other);
 // Returns the places at which to cut a page whose items take more than `page_bytes`. The cuts leave
 // room for more items. Returns no places if the page is small enough, or cannot be cut.
 std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes);

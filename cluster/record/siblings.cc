@@ -194,7 +194,6 @@ Seen SeenAfterWrite(const Container& after, const Seen& before, Dot written) {
   // live increments may have removed those dots, so they are added again.
   CoverEnds(seen.counter, seen.context);
   for (const ElementCounter& each : seen.element_counters) CoverEnds(each.counter, seen.context);
-  if (after.paging) seen.in_pages.emplace();
   seen.Join(before);
   Context own;
   own.AppendInterval({written.actor, written.number, written.number});

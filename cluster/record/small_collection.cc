@@ -10,9 +10,11 @@
 
 #include "cluster/record/counter_finder.h"
 #include "cluster/record/eras.h"
+#include "cluster/record/layer_head.h"
 #include "cluster/record/packed_search.h"
 #include "cluster/record/shown_value.h"
 #include "storage/keyed_hash.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -256,9 +258,14 @@ void SmallCollection::MergeSiblings() {
   CopyItems();
   for (Element& element : copy_) {
     const ItemSiblings* const item = SiblingsNamed(siblings_, element.name);
-    if (item == nullptr || item->versions.front().dot == element.dot) continue;
-    element.type = kGap;
-    --size_;
+    if (item == nullptr) continue;
+    if (item->versions.front().dot != element.dot) {
+      element.type = kGap;
+      --size_;
+    } else if (type_ == Type::kChunkedFilter && !IsPlanted(Mutation::kShowsOneFilter)) {
+      for (const Element& hidden : item->versions | std::views::drop(1))
+        element.value = Keep(UniteFilterItems(element.name, element.value, hidden.value));
+    }
   }
   is_untidy_ = true;
 }
@@ -606,11 +613,35 @@ void SmallCollection::Put(const Item& item) {
   const ItemOrder order = type_ == Type::kSortedSet ? OrderOf(item.score)
                           : place                   ? before.order
                           : type_ == Type::kStream  ? OrderOfStreamItem(item.name)
-                          : type_ == Type::kJson    ? 0
+                          : IsSortedByName(type_)   ? 0
                                                     : next_order_++;
   const Element element =
       New({.order = order, .name = item.name, .value = item.value, .expire_at = item.expire_at});
   place ? ReplaceAt(*place, element) : Append(element);
+}
+
+void SmallCollection::PutOwned(std::string_view name, std::string value, bool lasts) {
+  constexpr size_t kShortValue = 64;  // a longer string keeps its address when it is moved
+  const bool was_lasting = std::exchange(options_.lasts, false);
+  if (lasts && value.size() > kShortValue) {
+    if (!owned_values_) owned_values_ = std::make_unique<decltype(owned_values_)::element_type>();
+    std::string& kept = (*owned_values_)[std::string(name)];
+    kept.swap(value);
+    Put({.name = change_.OwnCopy(name), .value = kept});
+  } else {
+    const std::string_view both = Keep(std::move(value.append(name)));
+    Put({.name = both.substr(both.size() - name.size()),
+         .value = both.substr(0, both.size() - name.size())});
+  }
+  options_.lasts = was_lasting;
+}
+
+ElementsChange SmallCollection::TakeChange() {
+  if (owned_values_) {
+    for (auto& [name, value] : *owned_values_) change_.Own(std::move(value));
+    owned_values_.reset();
+  }
+  return std::move(change_);
 }
 
 void SmallCollection::Expire(std::string_view name, ExpireAt expire_at) {

@@ -10,6 +10,7 @@
 
 #include <boost/container/small_vector.hpp>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -46,7 +47,7 @@ class SmallCollection final : public ChangingCollection {
 
   bool has_changes() const override { return !change_.empty(); }
   bool is_damaged() const override { return is_damaged_; }
-  ElementsChange TakeChange() override { return std::move(change_); }
+  ElementsChange TakeChange() override;
   std::span<const ItemSiblings> siblings() override { return siblings_; }
   const ElementsChange& change() const { return change_; }
 
@@ -58,6 +59,10 @@ class SmallCollection final : public ChangingCollection {
   void ForEachHidden(std::string_view name, const Each& each) override;
   std::optional<uint64_t> RankOf(std::string_view name) override;
   void Put(const Item& item) override;
+  void PutOwned(std::string_view name, std::string value) override {
+    PutOwned(name, std::move(value), options_.lasts);
+  }
+  void PutOwned(std::string_view name, std::string value, bool lasts);
   bool Remove(std::string_view name) override;
   void AddInteger(std::string_view name, int64_t delta) override;
   void AddScore(std::string_view name, double delta) override;
@@ -167,6 +172,8 @@ class SmallCollection final : public ChangingCollection {
   bool is_untidy_ = false;
   size_t lookups_ = 0;
   std::unique_ptr<Index> index_;
+  // The long values that PutOwned has got in an atomic block, by their names.
+  std::unique_ptr<std::map<std::string, std::string, std::less<>>> owned_values_;
 };
 
 // Returns the earliest expiry among the container's fields, or kNoExpiry if no field expires. Of a

@@ -34,11 +34,14 @@ void EncodeStoreKey(const KeyRef& ref, std::string& out) {
   });
 }
 
-// Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes.
+// Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes,
+// and so do 2^16 chunks.
 void EncodePageKey(std::string_view root, PageRange range, std::string& out) {
   const ItemPlace first = range.first;
-  const uint64_t offset = std::rotl(first.coarse, QuarterOf(Type::kList).Has(first) ? 24 : 2) +
-                          std::byteswap(first.fine) * kGoldenRatio;
+  const bool is_of_chunks = first > kFirstFilterPlace && first < kFirstListPlace;
+  const int turn = is_of_chunks ? 48 : QuarterOf(Type::kList).Has(first) ? 24 : 2;
+  const uint64_t offset =
+      std::rotl(first.coarse, turn) + std::byteswap(first.fine) * kGoldenRatio + first.tiebreak;
   out.resize_and_overwrite(root.size() + kMostRangeBytes, [&](char* begin, size_t) {
     StorePrefix(SlotIn(root), PagesOf(static_cast<Database>(root[kDatabaseAt])),
                 LoadBig<8>(root.data() + kHashAt) + offset, begin);

@@ -4,10 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/record/chunked_value.h"
+
 namespace cartwheel::cluster {
 namespace {
 
 void ForEachStoredPart(const Value& string, uint64_t first, uint64_t end, const EachPart& each) {
+  if (string.chunks != nullptr) return string.chunks->ForEachPart(first, end, each);
   if (string.is_sparse) return ForEachSparsePart(string.bytes, first, end, each);
   if (first < string.bytes.size()) each(first, string.bytes.substr(first, end - first));
 }
@@ -33,7 +36,9 @@ void TellUncovered(storage::Splice stored, std::span<const storage::Splice> spli
 }  // namespace
 
 uint64_t LengthOf(const Value& string) {
-  const uint64_t stored = string.is_sparse ? LengthOfSparse(string.bytes) : string.bytes.size();
+  const uint64_t stored = string.chunks != nullptr ? string.chunks->length()
+                          : string.is_sparse       ? LengthOfSparse(string.bytes)
+                                                   : string.bytes.size();
   return string.unstored == nullptr ? stored : std::max(stored, string.unstored->end());
 }
 
@@ -42,11 +47,17 @@ uint64_t LengthOf(const Version& version) {
 }
 
 void ReadPart(const Value& string, uint64_t offset, std::span<char> part) {
-  if (string.is_sparse || offset + part.size() > string.bytes.size()) std::ranges::fill(part, 0);
-  const auto copy = [offset, &part](uint64_t at, std::string_view bytes) {
-    bytes.copy(part.data() + (at - offset), bytes.size());
-  };
-  ForEachStoredPart(string, offset, offset + part.size(), copy);
+  if (string.chunks != nullptr) {
+    string.chunks->Read(offset, part);
+  } else if (!string.is_sparse && offset + part.size() <= string.bytes.size()) {
+    string.bytes.copy(part.data(), part.size(), offset);
+  } else {
+    std::ranges::fill(part, 0);
+    ForEachStoredPart(string, offset, offset + part.size(),
+                      [&](uint64_t at, std::string_view bytes) {
+                        bytes.copy(part.data() + (at - offset), bytes.size());
+                      });
+  }
   if (string.unstored != nullptr) string.unstored->WriteOver(offset, part);
 }
 
@@ -89,6 +100,16 @@ void StoredString::Splice(const Splices& splices) {
 }
 
 Change AsPut(const Value& string) {
+  if (string.chunks != nullptr && string.type == Type::kBloom)
+    return Change::PutOwned(WholeBytesOf(string), string.expire_at, string.type);
+  if (string.chunks != nullptr) {
+    Splices parts;
+    const uint64_t length = LengthOf(string);
+    parts.Write(std::max<uint64_t>(length, 1) - 1, {"\0", 1});
+    ForEachPart(string, 0, length,
+                [&parts](uint64_t offset, std::string_view bytes) { parts.Write(offset, bytes); });
+    return AsPut({.bytes = {}, .expire_at = string.expire_at, .unstored = &parts});
+  }
   StoredString copy{.is_sparse = string.is_sparse, .bytes = std::string(string.bytes)};
   if (string.unstored != nullptr) copy.Splice(*string.unstored);
   return copy.is_sparse ? Change::PutSparse(std::move(copy.bytes), string.expire_at)

@@ -1,5 +1,5 @@
-// Reads the bytes of a string in any of its forms: plain, sparse (sparse_string.h), and with
-// splices of an atomic block that are not stored yet.
+// Reads the bytes of a string in any of its forms: plain, in chunks (chunked_value.h),
+// sparse (sparse_string.h), and with splices of an atomic block that are not stored yet.
 #pragma once
 
 #include <cstdint>

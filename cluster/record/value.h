@@ -14,6 +14,8 @@
 
 namespace cartwheel::cluster {
 
+class ChunkedValue;
+
 // Redis's numbered databases are part of a key's identity.
 using Database = uint8_t;
 inline constexpr Database kMaxDatabases = 16;
@@ -35,9 +37,11 @@ struct Value {
   int64_t written_at_ms = 0;  // of the last write that changed the value
   // What an atomic block has written into the string, and `bytes` does not have yet.
   const Splices* unstored = nullptr;
+  // Has the bytes if the key is in chunks. `type` is then the one that clients are told.
+  ChunkedValue* chunks = nullptr;
 
   // Whether `bytes` is the string. The functions of string_bytes.h read the others too.
-  bool is_plain() const { return !is_sparse && unstored == nullptr; }
+  bool is_plain() const { return !is_sparse && unstored == nullptr && chunks == nullptr; }
   bool operator==(const Value&) const = default;
 };
 

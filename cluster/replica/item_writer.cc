@@ -225,6 +225,8 @@ void ItemWriter::ChangePages(LargeCollection& large, const ElementsChange& chang
     for (const auto& [range, part] : ByPage(change, large.directory))
       ChangePage(large, range, part, terms);
   }
+  for (const auto& [range, bytes] : shrunk_) JoinIfSmall(large, range, bytes);
+  shrunk_.clear();
   if (change.replaces) pages_->SetType(large, change.type);
   pages_->Settle(large);
 }
@@ -262,12 +264,56 @@ void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const Eleme
   Change(page, change, terms.now, terms.is_read);
   if (terms.is_late || large.eras.hides_any()) NoteSiblings(page.container);
   if (terms.is_late || large.hides_any() || pages_->IsSwept(large.store_key)) in_place_.reset();
-  if (!page.packed.empty() && page.BytesOfItems() > pages_->page_bytes()) records_->Unpack(page);
+  if (page.packed.count + page.container.element_counters.size() > 1 &&
+      page.BytesOfItems() > pages_->page_bytes())
+    records_->Unpack(page);
+  if (change.dropped.size() + change.reset.size() > change.puts.size()) {
+    const size_t bytes = page.BytesOfItems();
+    if (bytes > 0 && 8 * bytes <= 3 * pages_->page_bytes()) shrunk_.emplace_back(range, bytes);
+  }
   const std::vector<ItemPlace> cuts = SavePage(large, range, page, counted);
   const bool has_all_pages = delta_.pages() + 1 == touched_.size();
   if (!records_->ownership().alone && in_place_ && has_all_pages &&
       delta_.pages() < DeltaBuilder::kMostPages)
     delta_.AddPage(range, {page.container, change, new_elements_, *in_place_}, cuts);
+}
+
+// Joins a page that has lost items with its smaller neighbour, if both fill three quarters of a
+// page at most. `bytes` are those of its items. A context whose writes are all received holds for
+// every place (docs/versions.md: R7).
+void ItemWriter::JoinIfSmall(LargeCollection& large, PageRange range, size_t bytes) {
+  const PageDirectory& directory = large.directory;
+  const PageDirectory::Entry here = directory.At(range.first);
+  if (here.range != range || here.items == 0) return;
+  const size_t most_bytes = pages_->page_bytes() - pages_->page_bytes() / 4;
+  const PageDirectory::Entry* other = nullptr;
+  for (const PageDirectory::Entry* const each :
+       {directory.Before(range), directory.Behind(range)}) {
+    if (each != nullptr && each->items > 0 && TypeOfPage(each->range) == TypeOfPage(range) &&
+        bytes * (here.items + each->items) <= most_bytes * here.items &&
+        each->bytes <= here.bytes + pages_->page_bytes() &&
+        (other == nullptr || each->items < other->items))
+      other = each;
+  }
+  const Partition partition = large.partition();
+  if (other == nullptr || !pages_->are_members_exact() || large.hides_any() ||
+      pages_->IsSwept(large.store_key) || !records_->ownership().Owns(partition) ||
+      !records_->IsComplete(partition))
+    return;
+  const PageRange both{std::min(range.first, other->range.first),
+                       std::max(range.last, other->range.last)};
+  const bool is_alone = records_->ownership().alone;
+  const ReceivedDots received =
+      is_alone ? ReceivedDots() : records_->vnodes().ReceivedWithTurn(partition);
+  size_t all_bytes = 0;
+  if (!pages_->Join(large, both, [&](const Container& page) {
+        all_bytes += StoredBytesOfItems(page);
+        return all_bytes <= pages_->page_bytes() &&
+               (is_alone || IsAllReceived(page.context, received));
+      }))
+    return;
+  touched_.push_back(both);
+  has_joined_ = true;
 }
 
 // Saves the page, and splits it if it is too large. Returns the places at which it was split.
@@ -280,7 +326,8 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
   const bool is_full = page.bytes > page.store_key.size() + pages_->page_bytes();
   std::vector<ItemPlace> cuts;
   if (page.packed.empty())
-    cuts = CutsOf(page.container, pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
+    cuts = pages_->CutsOf(page.container,
+                          pages_->page_bytes() - (is_full ? pages_->page_bytes() / 4 : 0));
   if (cuts.empty()) {
     counted ? pages_->SaveCounted(large, range, page, *counted) : pages_->Save(large, range, page);
   } else {
@@ -303,7 +350,9 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
   const PageDirectory& directory = large.directory;
   const uint64_t with_items =
       large.eras.hides_any() ? directory.pages() : std::min(directory.items(), directory.pages());
-  if (!records_->ownership().Owns(partition) || with_items <= 2 * pages_->slice()) {
+  // The removals from pages may arrive one by one, and a string must not be seen in parts.
+  const bool has_few = with_items <= 2 * pages_->slice() && large.type != Type::kChunkedString;
+  if (!records_->ownership().Owns(partition) || has_few) {
     RemoveIf(large, [](Dot) { return true; });
     return pages_->SetType(large, Type::kString);
   }
@@ -369,6 +418,16 @@ void ItemWriter::MintInRoot(LargeCollection& large) {
 // Whether an item here may have a dot that is not among `received`.
 bool ItemWriter::HasStrays(const LargeCollection& large, const ReceivedDots& received) const {
   return !records_->IsComplete(large.partition()) || !IsAllReceived(large.strays, received);
+}
+
+void ItemWriter::RemoveSeen(LargeCollection& large, const Context& seen) {
+  const bool is_string = large.type == Type::kChunkedString;
+  bool has_seen_all = true;
+  RemoveIf(large, [&](Dot dot) {
+    has_seen_all &= seen.Covers(dot) || large.drafts.Covers(dot);
+    return !is_string && seen.Covers(dot);
+  });
+  is_string&& has_seen_all ? RemoveAll(large) : pages_->Settle(large);
 }
 
 void ItemWriter::RemoveShown(LargeCollection& large) {

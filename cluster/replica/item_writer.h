@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/record/dot_list.h"
@@ -31,6 +32,7 @@ class ItemWriter {
     new_elements_.clear();
     minted_.clear();
     in_place_.reset();
+    has_joined_ = false;
     delta_.ClearPages();
     if (!follows) touched_.clear();
   }
@@ -61,15 +63,17 @@ class ItemWriter {
   // Adds items to a draft, the hidden items of an unfinished write in slices. A new draft
   // begins at the last dot that was minted.
   void AddToDraft(LargeCollection& large, const ElementsChange& change, Hlc now);
-  // These three remove items, but never those of a draft. RemoveIf removes the items whose dots
-  // `is_chosen` accepts. RemoveShown removes all but the items of a hidden era (eras.h).
-  void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen);
+  // These three remove items, but never those of a draft. RemoveSeen removes the items that
+  // `seen` covers, but of a string all or none. RemoveShown removes all but the items of a hidden
+  // era (eras.h).
+  void RemoveSeen(LargeCollection& large, const Context& seen);
   void RemoveAll(LargeCollection& large);
   void RemoveShown(LargeCollection& large);
 
   // Returns the pages that the write has changed. Their names and values are views into the storage
   // engine's memory.
   std::vector<Page> Touched(const LargeCollection& large);
+  bool has_joined() const { return has_joined_; }
   const std::vector<PageRange>& touched() const { return touched_; }
   // Returns the pages that overlap `ranges`, which must be in ascending order.
   std::vector<Page> PagesIn(const LargeCollection& large, std::span<const PageRange> ranges);
@@ -83,7 +87,9 @@ class ItemWriter {
   void ChangeCounters(StoredRecord& record, const ElementsChange& change);
   void ChangePage(LargeCollection& large, PageRange range, const ElementsChange& change,
                   const Terms& terms);
+  void JoinIfSmall(LargeCollection& large, PageRange range, size_t bytes);
   void Trim(LargeCollection& large, PageRange range);
+  void RemoveIf(LargeCollection& large, const std::function<bool(Dot)>& is_chosen);
   void RemoveIn(LargeCollection& large, PageRange range);
   void MintInRoot(LargeCollection& large);
   bool HasStrays(const LargeCollection& large, const ReceivedDots& received) const;
@@ -100,6 +106,8 @@ class ItemWriter {
   // cannot apply that change in place.
   std::optional<uint64_t> in_place_;
   std::vector<PageRange> touched_;
+  std::vector<std::pair<PageRange, size_t>> shrunk_;  // small pages, with the bytes of their items
+  bool has_joined_ = false;
   DeltaBuilder delta_;  // collects the write's first pages, while each can be changed in place
   StoredRecord page_;   // this member and the next are reused buffers
   std::vector<Element> new_elements_;

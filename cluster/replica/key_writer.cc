@@ -93,7 +93,8 @@ void KeyWriter::FollowEra(const Change& change, const Before& before) {
   const bool creates =
       !before.type && !before.is_damaged &&
       (kind == Kind::kAdd ||
-       (kind == Kind::kElements && change.elements().draft == ElementsChange::Draft::kNone));
+       (kind == Kind::kElements && change.elements().draft == ElementsChange::Draft::kNone &&
+        change.type() != Type::kChunkedString));
   const bool replaces = kind == Kind::kPut || kind == Kind::kDelete || !before.type ||
                         (kind == Kind::kElements && change.elements().replaces);
   if (replaces && (options_.rivals != Rivals::kUnheard || !(creates || change.vanishes()))) return;
@@ -308,7 +309,15 @@ void KeyWriter::MoveExpiryOfAll(ExpireAt expire_at) {
 void KeyWriter::ChangeElements(const ElementsChange& change) {
   const Seen* const seen = options_.seen;
   Container& container = record_.container;
+  // A concurrent change of its expiry would keep a plain value, which then hides the chunks. Only
+  // the root needs the retractions.
+  Context retractions;
   if (change.replaces) {
+    for (const Version& plain : container.versions) {
+      if (IsChunked(change.type) && !is_alone() &&
+          (seen == nullptr || seen->context.Covers(plain.dot)))
+        Retract(retractions, plain);
+    }
     const bool had_string = !container.versions.empty() || container.counter.IsLive();
     Supersede(seen);
     if (had_string && minted().empty()) NoteDeletion(container, Mint());
@@ -320,6 +329,10 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   if (seen != nullptr || spares_hidden_ || change.has_siblings) NoteSiblings(container);
   if (pages_.NeedsPages(record_)) {
     items_.Split(record_);
+    if (!retractions.empty()) {
+      container.context.Join(retractions);
+      records_.Save(record_, options_.now_ms);
+    }
     return CopyPaged(nullptr);
   }
   if (!SendsInPlace(change)) {
@@ -360,8 +373,7 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
     } else if (seen == nullptr || seen->in_pages) {
       items_.RemoveAll(all);
     } else {
-      items_.RemoveIf(all, [seen](Dot dot) { return seen->context.Covers(dot); });
-      pages_.Settle(all);
+      items_.RemoveSeen(all, seen->context);
     }
     records_.LoadToChange(record_);
   }
@@ -375,6 +387,7 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
           : std::nullopt;
   if (replaces && (draft || !minted().empty() || !record_.container.IsDeleted() ||
                    items->expire_at != kNoExpiry)) {
+    if (IsChunked(items->type) && !is_alone()) RetractAll(seen);
     Supersede(seen);
     items->expire_at == kNoExpiry ? NoteDeletion(record_.container, Mint())
                                   : MoveExpiryOfCollection(items->expire_at);
@@ -448,7 +461,8 @@ void KeyWriter::CopyPaged(const ElementsChange* change) {
   copy.paging->pages = items_.Touched(large);
   effect_.copy.clear();
   EncodeToMessage(copy, effect_.copy);
-  if (change != nullptr && !wrote_root_ && copy.paging->pages.size() == 1 && large.drafts.empty())
+  if (change != nullptr && !wrote_root_ && copy.paging->pages.size() == 1 && large.drafts.empty() &&
+      !items_.has_joined())
     MakeDelta(std::move(copy), *change);
 }
 

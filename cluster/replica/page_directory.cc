@@ -271,6 +271,14 @@ const DirectoryEntry* PageDirectory::From(ItemPlace place) const {
   return index == chunks_.size() ? nullptr : &*EntryFrom(chunks_[index]->entries, place);
 }
 
+const DirectoryEntry* PageDirectory::Before(PageRange range) const {
+  const ItemPlace first = QuarterOf(range.first).first;
+  if (range.first == first) return nullptr;
+  const Entry beside = At(range.first.previous());
+  if (beside.stamp != 0) return From(beside.range.first);
+  return beside.range.first == first ? nullptr : From(beside.range.first.previous());
+}
+
 const DirectoryEntry* PageDirectory::ChangedFrom(ItemPlace place, uint64_t since) const {
   for (size_t index = ChunkAt(place); index < stamps_.size(); ++index) {
     if (stamps_[index] <= since) continue;
@@ -329,7 +337,9 @@ const DirectoryEntry& PageDirectory::OfRank(uint64_t& rank) const {
 
 Type PageDirectory::type() const {
   for (const Type type : kCollectionTypes) {
-    if (ItemsOf(type) > 0) return type;
+    if (ItemsOf(type) == 0) continue;
+    const bool lacks_anchor = type == Type::kChunkedString && ItemsBefore(kBehindAnchor) == 0;
+    return lacks_anchor ? Type::kRemains : type;
   }
   return Type::kString;
 }

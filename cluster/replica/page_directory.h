@@ -56,6 +56,8 @@ class PageDirectory {
   const Entry* Behind(PageRange range) const {
     return range.last == kLastPlace ? nullptr : From(range.last.next());
   }
+  // Returns the last page that ends before the range, or nullptr if none does in its quarter.
+  const Entry* Before(PageRange range) const;
   // As From, but only among the pages whose last change (Entry::stamp) is later than `since`.
   const Entry* ChangedFrom(ItemPlace place, uint64_t since) const;
   // Returns the page that holds the place. If no page does, it returns an entry whose `stamp` is 0
@@ -73,12 +75,14 @@ class PageDirectory {
   uint64_t ItemsOf(Type type) const { return items_[static_cast<size_t>(type) - 1]; }
   uint64_t items() const { return std::reduce(items_.begin(), items_.end()); }
   // Returns the rank of the first item of `type`, which must be the type that the key shows. Only
-  // items of a stream or a document can come before that item: these have the lowest places, but
-  // every other type hides them.
+  // items of the later kCollectionTypes can come before that item: these have the lowest places,
+  // but the first four types hide them.
   uint64_t FirstRankOf(Type type) const {
-    return type >= Type::kStream ? 0 : ItemsOf(Type::kStream) + ItemsOf(Type::kJson);
+    return type >= Type::kStream
+               ? 0
+               : std::reduce(&items_[static_cast<size_t>(Type::kStream) - 1], items_.end());
   }
-  // Returns the first type in kCollectionTypes that has items, or kString if there are no items.
+  // Returns the value for Paging::type.
   Type type() const;
   uint64_t pages() const { return pages_; }
   uint64_t bytes() const { return bytes_; }
@@ -113,7 +117,7 @@ class PageDirectory {
   // After a change of the directory this may point to another page, or to none.
   mutable Position last_found_;
   uint32_t next_number_ = 0;
-  std::array<uint64_t, std::size(kCollectionTypes)> items_{};
+  std::array<uint64_t, static_cast<size_t>(Type::kChunkedString)> items_{};
   uint64_t pages_ = 0;
   uint64_t bytes_ = 0;
 };

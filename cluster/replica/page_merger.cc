@@ -143,14 +143,32 @@ void PageMerger::MergeRoot(StoredRecord& root, Container theirs) {
 // Merges one page of the other replica. Returns false if a page of this replica is damaged and may
 // not be replaced. CutAround and MergePart return false in the same case.
 bool PageMerger::MergePage(const Page& theirs) {
-  for (PageRange part : PartsToMerge(theirs)) {
+  const std::vector<PageRange> parts = PartsToMerge(theirs);
+  const bool may_join = parts.size() > 1 && rule_ == Rule::kCopy && IsPageRange(theirs.range);
+  Merged before = may_join ? merged_ : Merged();
+  parts_with_news_ = 0;
+  for (PageRange part : parts) {
     const bool is_finer = part != theirs.range;
     if (IsPlanted(Mutation::kMergesIntoCoarser)) part = large_->directory.At(part.first).range;
-    if (!CutAround(part)) return false;
+    if (!CutAround(part, theirs.container.context)) return false;
     if (!MergePart(part, is_finer ? PartOf(theirs.container, part) : theirs.container, is_finer))
       return false;
   }
+  if (may_join && parts_with_news_ == parts.size()) JoinAs(theirs, std::move(before));
   return true;
+}
+
+// The other replica has joined pages. Those here follow if they now have just its context. The two
+// then differ in no more than they did `before` this page.
+void PageMerger::JoinAs(const Page& theirs, Merged before) {
+  const auto is_as_theirs = [&theirs](const Container& page) {
+    return page.context == theirs.container.context;
+  };
+  if (!owns() || merged_.was_lost || TypeAt(theirs.range.last) != large_->type ||
+      !pages_.Join(*large_, theirs.range, is_as_theirs))
+    return;
+  merged_ = std::move(before);
+  merged_.changed = true;
 }
 
 // Divides the range of the other replica's page at the borders of this replica's pages and gaps,
@@ -206,7 +224,7 @@ std::optional<std::vector<ItemPlace>> PageMerger::PlacesWithNews(const Page& the
   return places;
 }
 
-bool PageMerger::CutAround(PageRange range) {
+bool PageMerger::CutAround(PageRange range, const Context& theirs) {
   const PageDirectory::Entry here = large_->directory.At(range.first);
   if (here.stamp == 0 || here.range == range) return true;
   merged_.is_cut_otherwise = true;
@@ -217,6 +235,8 @@ bool PageMerger::CutAround(PageRange range) {
     pages_.Erase(*large_, here.range, page_);
     return true;
   }
+  // A late copy of a page that was joined since splits it again, but only here.
+  merged_.may_differ |= rule_ == Rule::kCopy && page_.container.context.Includes(theirs);
   std::vector<ItemPlace> cuts;
   if (here.range.first < range.first) cuts.push_back(range.first);
   if (range.last < here.range.last) cuts.push_back(range.last.next());
@@ -261,9 +281,11 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);
   if (!is_own_) late_writes_->NoteMerge(large_->partition(), theirs, here, received());
   NoteNewDots(theirs, here);
+  ++parts_with_news_;
   page_.container = std::move(both);
-  pages_.Save(*large_, range, page_,
-              cuts_ ? CutsOf(page_.container, pages_.page_bytes()) : std::vector<ItemPlace>());
+  pages_.Save(
+      *large_, range, page_,
+      cuts_ ? pages_.CutsOf(page_.container, pages_.page_bytes()) : std::vector<ItemPlace>());
   merged_.changed = true;
   return true;
 }

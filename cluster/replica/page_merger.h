@@ -1,9 +1,9 @@
 // Merges another replica's copy of a key into this replica, for the case that at least one of the
 // two stores the key in pages (docs/versions.md: R7).
 //
-// Where the two have split ("cut") the collection at different places, the smaller pages win, and
-// each part is merged like a record of its own. A record without pages counts as a root and one
-// page.
+// Where the two have split ("cut") the collection at different places, each part is merged like a
+// record of its own. The smaller pages win, unless a copy is newer than all of them. A record
+// without pages counts as a root and one page.
 #pragma once
 
 #include <cstdint>
@@ -57,7 +57,8 @@ class PageMerger {
   bool MergePage(const Page& theirs);
   std::vector<PageRange> PartsToMerge(const Page& theirs);
   std::optional<std::vector<ItemPlace>> PlacesWithNews(const Page& theirs);
-  bool CutAround(PageRange range);
+  void JoinAs(const Page& theirs, Merged before);
+  bool CutAround(PageRange range, const Context& theirs);
   bool MergePart(PageRange range, Container theirs, bool is_finer);
   void NoteNewDots(const Container& theirs, const Container& here);
   const ReceivedDots& received() { return records_.vnodes().Of(large_->partition()).received; }
@@ -80,6 +81,7 @@ class PageMerger {
   LateWrites* late_writes_ = nullptr;  // nullptr in Split
   LargeCollection* large_ = nullptr;
   Context strays_;
+  size_t parts_with_news_ = 0;  // of the page that is being merged
   Merged merged_;
   StoredRecord page_;  // scratch, reused
 };

@@ -1,5 +1,6 @@
 #include "cluster/replica/page_store.h"
 
+#include "cluster/record/new_formats.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/pages.h"
 #include "cluster/replica/key_walk.h"
@@ -69,12 +70,21 @@ void PageStore::StartAnew(std::span<const std::string> roots) {
   }
 }
 
+std::vector<ItemPlace> PageStore::CutsOf(const Container& page, size_t page_bytes) const {
+  std::vector<ItemPlace> cuts = cluster::CutsOf(page, page_bytes);
+  if (!are_members_exact_) std::erase_if(cuts, IsNewBorder);
+  return cuts;
+}
+
 bool PageStore::NeedsPages(const StoredRecord& record) const {
   const Container& container = record.container;
   const bool is_packed = !record.packed.empty();
   const size_t bytes = record.BytesOfItems();
   const size_t items = (is_packed ? record.packed.count : container.elements.size()) +
                        container.element_counters.size();
+  const auto chunk =
+      std::ranges::lower_bound(container.elements, Type::kChunkedFilter, {}, &Element::type);
+  if (chunk != container.elements.end() && IsChunked(chunk->type)) return true;
   if (bytes <= (items > page_bytes_ / 8 ? 4 : 16) * page_bytes_) return false;
   constexpr size_t kMostOrdered = 128 << 10;  // limited, since each change copies the record
   constexpr size_t kBesideField = 16;
@@ -283,7 +293,8 @@ void PageStore::Save(LargeCollection& large, PageRange range, StoredRecord& page
   const bool is_empty = page.packed.empty() && page.container.IsDeleted();
   if (is_empty && records_.ownership().alone) return Erase(large, range, page);
   std::vector<ItemPlace> with_ends;
-  for (const ItemPlace end : {kFirstJsonPlace, kFirstListPlace}) {
+  for (const ItemPlace end :
+       {kFirstJsonPlace, kFirstFilterPlace, kFirstStringPlace, kBehindAnchor, kFirstListPlace}) {
     if (range.first >= end || range.last < end || !HasItemsOf(TypeAt(end.previous()), page))
       continue;
     records_.Unpack(page);
@@ -330,6 +341,7 @@ void PageStore::SaveCounted(LargeCollection& large, PageRange range, StoredRecor
 }
 
 void PageStore::Store(LargeCollection& large, PageRange range, StoredRecord& page, uint32_t items) {
+  if (!range.is_coarse() && HasNewBorder(range)) records_.NoteNewFormat();
   const auto bytes = static_cast<uint32_t>(records_.Save(page, 0));
   NoteChange(large);
   const uint64_t live = page.packed.empty() || records_.ownership().alone ? 0 : page.live;
@@ -344,6 +356,34 @@ void PageStore::Erase(LargeCollection& large, PageRange range, StoredRecord& pag
   records_.Erase(page);
   large.directory.Remove(range);
   NoteChange(large);
+}
+
+bool PageStore::Join(LargeCollection& large, PageRange range,
+                     const std::function<bool(const Container&)>& may_join) {
+  std::vector<PageRange> parts;
+  Container all;
+  StoredRecord page;
+  for (const PageDirectory::Entry* next = large.directory.From(range.first);
+       next != nullptr && next->range.Overlaps(range); next = large.directory.Behind(next->range)) {
+    Load(large, parts.emplace_back(next->range), page);
+    records_.Unpack(page);
+    if (page.state != StoredRecord::State::kSound || !range.Includes(next->range) ||
+        !may_join(page.container))
+      return false;
+    JoinPages(all, page.container);
+  }
+  const OwnedContainer joined(std::move(all));
+  std::string joined_key;
+  EncodePageKey(large.store_key, range, joined_key);
+  for (const PageRange part : parts) {
+    LoadToChange(large, part, page);
+    Erase(large, part, page);
+    hints_.PassOn(page.store_key, joined_key);
+  }
+  LoadToChange(large, range, page);
+  page.container = joined.get();
+  Save(large, range, page);
+  return true;
 }
 
 void PageStore::NoteChange(LargeCollection& large) {

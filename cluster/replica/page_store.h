@@ -55,7 +55,13 @@ class PageStore {
     ordered_fields_ = fields;
     ordered_bytes_ = bytes;
   }
+  // While this is false, a member has release 0.4, which knows nothing of new_formats.h.
+  bool are_members_exact() const { return are_members_exact_; }
+  void SetMembersExact(bool are_exact) { are_members_exact_ = are_exact; }
+  // As CutsOf in pages.h, with the cuts that all members know.
+  std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) const;
   // Whether the collection has become too large for one record, and must be split into pages.
+  // Chunks always must.
   bool NeedsPages(const StoredRecord& record) const;
 
   // ---- collections; a returned LargeCollection is valid until the turn ends
@@ -107,8 +113,8 @@ class PageStore {
   const StoredRecord& LoadAtHand(const LargeCollection& large, PageRange range);
   StoredRecord& LoadAtHandToChange(const LargeCollection& large, PageRange range,
                                    bool leaves_packed, bool is_read);
-  // Stores the page, split at each place in `cuts`. A page with items of a stream is also split
-  // where the places of streams end (page_range.h). After a split, `page` holds only the context.
+  // Stores the page, split at each place in `cuts`. A page is also split where the places of its
+  // items' type end (page_range.h). After a split, `page` holds only the context.
   void Save(LargeCollection& large, PageRange range, StoredRecord& page,
             std::span<const ItemPlace> cuts = {});
   // A fast way to save an increment of one item, which updates the order index and the directory
@@ -124,6 +130,11 @@ class PageStore {
   void SaveCounted(LargeCollection& large, PageRange range, StoredRecord& page,
                    const Counted& counted);
   void Erase(LargeCollection& large, PageRange range, StoredRecord& page);
+  // Replaces the pages within `range` by one. Their contexts must hold for all of the range, and no
+  // other page may overlap it. Returns false, and changes nothing, if `may_join` refuses one of the
+  // pages, or if one is damaged.
+  bool Join(LargeCollection& large, PageRange range,
+            const std::function<bool(const Container&)>& may_join);
   // Reports that the directory does not match the pages. It is rebuilt before this turn's commit.
   void Distrust(const LargeCollection& large) { distrusted_.insert(large.store_key); }
   // Wraps a page in a container, for sending it to another node. The container has the root's
@@ -206,6 +217,7 @@ class PageStore {
   uint64_t run_;
   uint64_t stamp_ = 0;
   bool has_any_ = false;
+  bool are_members_exact_ = true;
   StoredRecord at_hand_;
   // Says which page LoadAtHand has left whole in `at_hand_`: the collection's stamp at that time,
   // and the page's range. If both still match, LoadAtHandToChange need not load the page again.

@@ -6,6 +6,7 @@
 
 #include "cluster/record/owned_container.h"
 #include "cluster/record/small_collection.h"
+#include "storage/check.h"
 
 namespace cartwheel::cluster {
 
@@ -223,6 +224,12 @@ void PagedCollection::Put(const Item& item) {
   });
 }
 
+void PagedCollection::PutOwned(std::string_view name, std::string value) {
+  storage::Check(IsSortedByName(type_), "no index follows the item");
+  ChangePage(PageAt(ItemPlaceOf(type_, name)),
+             [&](SmallCollection& items) { items.PutOwned(name, std::move(value), lasts_); });
+}
+
 bool PagedCollection::Remove(std::string_view name) {
   if (!Find(name)) return false;
   ChangeItem(name, [](SmallCollection& items, std::string_view kept) { items.Remove(kept); });
@@ -267,7 +274,7 @@ ScanPlace PagedCollection::Scan(ScanPlace from, size_t count, const Each& each) 
       if (place >= from) found.emplace_back(place, item);
     });
     rank += page->items->size();
-    until = ((page->range.last.coarse + 1 - first) >> kLeftOut) + 1;
+    until = ((page->range.last.next().coarse - first) >> kLeftOut) + 1;
   }
   for (const auto& [place, item] : found) {
     if (place < until || rank >= size_) each(item);
@@ -286,8 +293,34 @@ bool PagedCollection::HasOrder() {
   return !is_damaged_;
 }
 
+// Reads whole pages of chunks without opening them, since most have a single item. Stops at a page
+// that needs more care. Returns how many items it has read.
+uint64_t PagedCollection::WalkPacked(uint64_t first, uint64_t count, const Each& each) {
+  if (!IsChunked(type_) || count < 4 || !changed_.empty() || is_damaged_ || first >= size_)
+    return 0;
+  const PageDirectory& directory = large_->directory;
+  StoredRecord page;
+  uint64_t read = 0;
+  while (read < count && first + read < size_) {
+    uint64_t within = first + read;
+    const PageDirectory::Entry& entry = directory.OfRank(within);
+    if (within != 0 || entry.items > count - read) break;
+    pages_.LoadShown(*large_, entry.range, page);
+    if (page.packed.count != entry.items) break;
+    PackedWalk walk(page.packed);
+    while (walk.Next()) each(walk.ReadNamed());
+    is_damaged_ = is_damaged_ || walk.is_damaged();
+    read += page.packed.count;
+  }
+  return read;
+}
+
 void PagedCollection::WalkPages(uint64_t first, uint64_t count, const Each& each) {
   while (count > 0) {
+    const uint64_t read = WalkPacked(first, count, each);
+    first += read;
+    count -= read;
+    if (count == 0) return;
     uint64_t within = first;
     OpenPage* const page = PageOfRank(within);
     if (page == nullptr) return;
@@ -388,7 +421,8 @@ uint64_t PagedCollection::TrimPages(uint64_t first, uint64_t count) {
 // or nullopt if they lie at none. The next trim at that end then includes this one.
 std::optional<PageRange> PagedCollection::RangeOfTrim(uint64_t first, uint64_t count,
                                                       PageRange pages) {
-  if (type_ == Type::kList && first == 0) return PageRange{kFirstListPlace, pages.last};
+  // The trims of 0.4 begin behind the places of documents.
+  if (type_ == Type::kList && first == 0) return PageRange{kFirstFilterPlace, pages.last};
   if (type_ == Type::kList && first + count == size_)
     return PageRange{pages.first, QuarterOf(type_).last};
   const std::string entries = FirstNameOf(StreamPart::kEntry);

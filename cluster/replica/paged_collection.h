@@ -54,6 +54,7 @@ class PagedCollection final : public ChangingCollection {
   void ForEachHidden(std::string_view name, const Each& each) override;
   std::optional<uint64_t> RankOf(std::string_view name) override;
   void Put(const Item& item) override;
+  void PutOwned(std::string_view name, std::string value) override;
   bool Remove(std::string_view name) override;
   void AddInteger(std::string_view name, int64_t delta) override;
   void AddScore(std::string_view name, double delta) override;
@@ -94,6 +95,7 @@ class PagedCollection final : public ChangingCollection {
     return lasts_ ? Keep(std::string(bytes)) : bytes;
   }
   bool HasOrder();
+  uint64_t WalkPacked(uint64_t first, uint64_t count, const Each& each);
   uint64_t TrimPages(uint64_t first, uint64_t count);
   std::optional<PageRange> RangeOfTrim(uint64_t first, uint64_t count, PageRange pages);
 

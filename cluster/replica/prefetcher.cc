@@ -34,7 +34,7 @@ void Prefetcher::PrefetchPages(const std::function<std::string_view(size_t, Type
   boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
   for (size_t i = 0; i < views_.size(); ++i) {
     const LargeCollection* const large = pages_.open().Find(views_[i]);
-    if (large == nullptr || large->type <= Type::kList || large->type == Type::kJson) continue;
+    if (large == nullptr || large->type <= Type::kList || large->type >= Type::kJson) continue;
     ItemPlace place(kOrderOfStreamHead);  // most commands on a stream look at its end
     if (large->type != Type::kStream) {
       const std::string_view item = item_of(i, large->type);

@@ -404,8 +404,7 @@ void RecordStore::EraseContext(std::string_view store_key, size_t bytes) {
 }
 
 void RecordStore::NoteFormats(std::span<const Element> elements) {
-  if (has_new_formats_ || std::ranges::none_of(elements, HasNewFormat)) return;
-  has_new_formats_ = counts_due_ = true;
+  if (!has_new_formats_ && std::ranges::any_of(elements, HasNewFormat)) NoteNewFormat();
 }
 
 void RecordStore::NoteChange(const StoredRecord& record, RecordDigest after) {

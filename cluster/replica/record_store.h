@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/base/slot.h"
@@ -186,6 +187,9 @@ class RecordStore {
   }
   // Replaces the counts of all databases, after damage has made the stored counts wrong.
   void Recount(const DatabaseCounts& counts);
+
+  // Call this when the store gets something of new_formats.h that is no element.
+  void NoteNewFormat() { counts_due_ |= !std::exchange(has_new_formats_, true); }
 
   // Whether this node's replica of the partition has all writes that it ever acknowledged, so that
   // its answer counts toward R. It is always true for a partition that this node does not own.

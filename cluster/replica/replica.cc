@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/record/chunked_value.h"
 #include "cluster/record/container_codec.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/database_walk.h"
 #include "cluster/replica/key_writer.h"
+#include "cluster/replica/paged_collection.h"
 #include "cluster/replica/salvage.h"
 #include "storage/check.h"
 #include "storage/keyed_hash.h"
@@ -121,7 +123,18 @@ Replica::Shown Replica::Look(Loaded& loaded, int64_t now_ms) {
   if (record.container.versions.size() > 1) ListHeads(record.container, now_ms, loaded.siblings);
   auto value = ShownValue(record.container, now_ms, text_);
   if (value && value->bytes.data() == text_.data()) value->bytes = texts_.emplace_back(text_);
+  if (record.container.paging && value && value->type == Type::kBloom) [[unlikely]]
+    UniteWithChunks(record, now_ms, *value);
   return value;
+}
+
+// A plain filter would hide the items that another node has added to one in chunks.
+void Replica::UniteWithChunks(const StoredRecord& root, int64_t now_ms, Value& filter) {
+  if (root.container.paging->type != Type::kChunkedFilter || pages_->IsSwept(root.store_key) ||
+      IsExpired(ExpiryOfCollection(root.container), now_ms))
+    return;
+  PagedCollection chunks(*pages_, *page_work_, pages_->Open(root));
+  filter.bytes = texts_.emplace_back(UniteFilters(std::string(filter.bytes), WholeBytesOf(chunks)));
 }
 
 Replica::Shown Replica::Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items) {

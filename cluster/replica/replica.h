@@ -136,8 +136,8 @@ class Replica {
   // change without such a write.
   uint64_t VersionOf(const KeyRef& ref);
   // Whether all members speak kExactProtocol, which StateOf has to know.
-  bool are_members_exact() const { return are_members_exact_; }
-  void SetMembersExact(bool are_exact) { are_members_exact_ = are_exact; }
+  bool are_members_exact() const { return pages_->are_members_exact(); }
+  void SetMembersExact(bool are_exact) { pages_->SetMembersExact(are_exact); }
   // Whether the key's record is damaged, or may stand under a damaged store key.
   bool IsDamaged(const KeyRef& ref);
   // Returns false if a quick look shows that no value of the key has an expiry.
@@ -237,6 +237,7 @@ class Replica {
   void LoadPacked(const KeyRef& ref, StoredRecord& record);
   bool NeedsItems(const Change& change, const WriteOptions& options) const;
   Shown Look(Loaded& loaded, int64_t now_ms);
+  void UniteWithChunks(const StoredRecord& root, int64_t now_ms, Value& filter);
   bool IsListed(const DatabaseWalk& walk, int64_t now_ms);
 
   std::vector<std::string> damage_;
@@ -264,7 +265,6 @@ class Replica {
   // The values, as text, of the counters that were read since the last Commit. The results of Load
   // point into these strings.
   std::deque<std::string> texts_;
-  bool are_members_exact_ = true;
 };
 
 }  // namespace cartwheel::cluster

@@ -17,13 +17,17 @@ void ExpiryField(auto& io, auto& expire_at) {
   io.Varint(expire_at).Require(expire_at >= 0 && expire_at <= kMaxExpireAt);
 }
 
-void ElementsFields(auto& io, auto& change) {
+void ElementsFields(auto& io, auto& change, auto& dropped_at) {
   io.U8(change.type).Require(std::ranges::count(kCollectionTypes, change.type) == 1);
   ExpiryField(io.Bits(change.replaces, change.has_siblings), change.expire_at);
   io.ListOf(change.dropped, [&](auto& dot) { io.Value(dot); });
-  io.List(change.dropped_at).Require(change.dropped.size() == change.dropped_at.size());
+  io.List(dropped_at).Require(change.dropped.size() == dropped_at.size());
   io.ListOf(change.trimmed, [&](auto& range) {
-    io.Value(range.first).Value(range.last).Require(range.first <= range.last);
+    ItemPlace last(range.last.coarse, range.last.fine);  // no trim ends between tiebreaks
+    io.Value(range.first)
+        .Value(last)
+        .Set(range.last, ItemPlace(last.coarse, last.fine, UINT64_MAX));
+    io.Require(range.first <= range.last);
   });
   io.ListOf(change.puts, [&](auto& put) {
     ExpiryField(io.Varint(put.order).Bytes(put.name).Bytes(put.value), put.expire_at);
@@ -43,7 +47,7 @@ void SpliceFields(auto& io, auto& splices) {
   });
 }
 
-void PutChange(const Change& change, MessageWriter& out) {
+void PutChange(const Change& change, bool with_tiebreaks, MessageWriter& out) {
   out.U8(change.kind())
       .Varint(change.expire_at())
       .Bits(change.is_sparse(), change.vanishes(), change.type() == Type::kBloom);
@@ -52,7 +56,11 @@ void PutChange(const Change& change, MessageWriter& out) {
     case kPut: return void(out.Bytes(change.bytes()));
     case kSibling: return void(out.Bytes(change.bytes()).Varint(change.written_at().bits));
     case kAdd: return void(out.Varint(change.delta()));
-    case kElements: return ElementsFields(out, change.elements());
+    case kElements: {
+      auto dropped_at = change.elements().dropped_at;
+      for (ItemPlace& place : dropped_at) place.tiebreak = with_tiebreaks ? place.tiebreak : 0;
+      return ElementsFields(out, change.elements(), dropped_at);
+    }
     case kSplice: {
       const std::vector<storage::Splice> splices = change.splices().List();
       return SpliceFields(out, splices);
@@ -95,7 +103,7 @@ Change TakeChange(MessageReader& in) {
     }
     case kElements: {
       ElementsChange elements;
-      ElementsFields(in, elements);
+      ElementsFields(in, elements, elements.dropped_at);
       return Change::Elements(std::move(elements));
     }
     case kSplice: {
@@ -113,11 +121,11 @@ Change TakeChange(MessageReader& in) {
 
 }  // namespace
 
-std::string EncodeChanges(std::span<const Change> changes) {
+std::string EncodeChanges(std::span<const Change> changes, bool with_tiebreaks) {
   std::string bytes;
   MessageWriter out(bytes);
   for (const Change& change : changes) {
-    if (change.kind() != Change::Kind::kNone) PutChange(change, out);
+    if (change.kind() != Change::Kind::kNone) PutChange(change, with_tiebreaks, out);
   }
   return bytes;
 }

@@ -12,8 +12,8 @@
 
 namespace cartwheel::cluster {
 
-// None of the changes is of a draft.
-std::string EncodeChanges(std::span<const Change> changes);
+// None of the changes is of a draft. Release 0.4 reads them only without tiebreaks (page_range.h).
+std::string EncodeChanges(std::span<const Change> changes, bool with_tiebreaks = true);
 // Returns nullopt if the bytes are ill-formed. The changes have views into `bytes`.
 std::optional<std::vector<Change>> DecodeChanges(std::string_view bytes);
 

@@ -100,14 +100,19 @@ class CompoundFields {
     return io().Require([&] { return Validate(levels).has_value(); });
   }
 
-  // A place without fine bits is one `number`. Any other place is kUnusedPlace,
-  // and then both of its parts.
+  // A place with only coarse bits is one `number`. Any other place is kUnusedPlace, and then its
+  // coarse and fine bits. If it has a tiebreak, two words 0 stand before these, and it follows.
   Io& Place(auto& place, const auto& number) {
-    const auto is_short = [&place] { return place.fine == 0 && place != kUnusedPlace; };
+    const auto is_short = [&place] {
+      return place.fine == 0 && place.tiebreak == 0 && place != kUnusedPlace;
+    };
     uint64_t first = is_short() ? place.coarse : kUnusedPlace.coarse;
     number(first);
-    if (first != kUnusedPlace.coarse) return io().Set(place.coarse, first).Set(place.fine, 0);
-    return io().U64(place.coarse).U64(place.fine).Require(!is_short());
+    if (first != kUnusedPlace.coarse) return io().Set(place, ItemPlace(first));
+    ItemPlace words = place.tiebreak == 0 ? place : kFirstPlace;
+    io().U64(words.coarse).U64(words.fine);
+    if (words != kFirstPlace) return io().Set(place, words).Require(!is_short());
+    return io().U64(place.coarse).U64(place.fine).U64(place.tiebreak).Require(place.tiebreak != 0);
   }
   Io& DatabaseNumber(auto& database) { return io().U8(database).Require(database < kMaxDatabases); }
   Io& TermNumber(auto& term) { return io().Varint(term).Require(term <= kMaxTerm); }

@@ -82,6 +82,7 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   now_ = now;
   view_.Clear();
   view_.SetLane(options.lane);
+  view_.SetConcurrency(options.concurrency);
   constexpr size_t kKeptKeys = 256;  // a table is cleared in the time of its capacity
   known_keys_.size() > kKeptKeys ? void(known_keys_ = decltype(known_keys_)())
                                  : known_keys_.clear();

@@ -52,6 +52,7 @@ class BlockRunner final : ScriptHost {
     SessionId caller = 0;
     cluster::NodeId gateway = cluster::kNoNode;  // in a cluster: the node of its client
     Lane lane{};
+    Concurrency concurrency = Concurrency::kNone;
   };
   struct Ended {
     // Has Status::kSpans if the block needs keys of another team, and kRetry if it needs a paused

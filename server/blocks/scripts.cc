@@ -109,7 +109,8 @@ bool Scripts::RunCoordinated(Now now) {
         .has_all_keys = [&coordinator, id = block->id] { return coordinator.MayUseAll(id); },
         .user = block->user,
         .gateway = block->gateway,
-        .lane = block->lane};
+        .lane = block->lane,
+        .concurrency = block->concurrency};
     traces_.BeginBlock(block->gateway);
     auto ended = blocks_.Run(*block->command, block->args, options, member_.ClusterTime(now));
     if (ended) {

@@ -342,6 +342,7 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
                  .user = call.options.user,
                  .gateway = peer == nullptr ? node_.self() : peer->gateway,
                  .lane = terms_.LaneOf(call),
+                 .concurrency = terms_.ConcurrencyOf(call),
                  .step = call.step.get(),
                  .term = call.under_term ? call.under_term->term : cluster::kNoTerm};
   }

@@ -89,6 +89,7 @@ class Coordinator {
     std::optional<std::string> user;
     cluster::NodeId gateway = cluster::kNoNode;  // the node of the block's client
     Lane lane{};
+    Concurrency concurrency = Concurrency::kNone;
     const StepHead* step = nullptr;
     cluster::Term term = cluster::kNoTerm;
   };

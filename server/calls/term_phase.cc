@@ -81,6 +81,16 @@ Lane TermPhase::LaneOf(const CoordinatedCall& call) const {
           .index = static_cast<uint8_t>(&node_.ring().own_region() - regions.data())};
 }
 
+Concurrency TermPhase::ConcurrencyOf(const CoordinatedCall& call) const {
+  if (store_.is_alone()) return Concurrency::kNone;
+  if (!call.under_term || call.request.keys.empty() || !node_.ring().is_home() ||
+      call.options.levels.decides_locally || !IsOfOneTeam(call))
+    return Concurrency::kAny;
+  const bool has_rivals = node_.regions().RivalsOf(call.PartitionOf(0), call.options.levels.w) !=
+                          cluster::Rivals::kNone;
+  return has_rivals ? Concurrency::kMerging : Concurrency::kNone;
+}
+
 CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   storage::Check(call.under_term.has_value(), "the call has begun to wait for a term");
   const cluster::Partition first = call.PartitionOf(0);

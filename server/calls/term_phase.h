@@ -46,6 +46,7 @@ class TermPhase {
   // Relays a read to the home, or fails it if the home cannot be reached.
   CallStage ReadInHome(CoordinatedCall& call);
   Lane LaneOf(const CoordinatedCall& call) const;
+  Concurrency ConcurrencyOf(const CoordinatedCall& call) const;
   // Returns the time at which a call that begins to wait for a term now has to stop waiting.
   int64_t EndOfWait(const CoordinatedCall& call, cluster::Time now) const;
 

@@ -39,7 +39,8 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
                            .decision = call.ordering == Ordering::kLinearizable
                                            ? parts_.terms.DrawDecision(call, 0)
                                            : cluster::Decision(),
-                           .lane = parts_.terms.LaneOf(call)};
+                           .lane = parts_.terms.LaneOf(call),
+                           .concurrency = parts_.terms.ConcurrencyOf(call)};
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
   Outcome outcome = executor_.Run(call.request, {}, options, reply);
   call.result.reply.summary = outcome.summary;

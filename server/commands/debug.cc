@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "cluster/record/block_record.h"
+#include "cluster/record/chunked_value.h"
 #include "cluster/record/hyperloglog.h"
 #include "cluster/record/string_bytes.h"
 #include "cluster/replica/database_walk.h"
@@ -72,6 +73,8 @@ void DebugObject(CommandContext& context, const Config& config, cluster::Replica
 std::string DigestOfValue(const cluster::Value& value, cluster::Collection& items) {
   if (JsonDocument document(items); value.type == cluster::Type::kJson)
     return Sha1Hex("json " + JsonOfNode(document, document.Root()));
+  if (cluster::IsChunked(value.type))
+    return Sha1Hex(fmt::format("{} {}", NameOf(value.type), cluster::WholeBytesOf(items)));
   std::vector<std::string> parts;
   items.ForEach([&parts](const cluster::Item& item) {
     parts.push_back(fmt::format("{} {} {} {}{}", item.score, item.name.size(), item.value.size(),

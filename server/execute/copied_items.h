@@ -12,14 +12,14 @@ namespace cartwheel::server {
 
 class CopiedItems final : public ItemSource {
  public:
-  // The key is `value`, has so many items, and is held while this object is used.
-  CopiedItems(cluster::Replica& store, const cluster::KeyRef& ref, const cluster::Value& value,
-              uint64_t items)
-      : ItemSource(value.type, value.expire_at),
+  // The key has the `items`, and is held while this object is used.
+  CopiedItems(cluster::Replica& store, const cluster::KeyRef& ref, const cluster::Collection& items,
+              cluster::ExpireAt of_collection)
+      : ItemSource(items.type(), of_collection),
         store_(store),
         database_(ref.database),
         name_(ref.key),
-        items_(items) {}
+        items_(items.size()) {}
 
   std::expected<bool, std::string> Next(size_t bytes, int64_t now_ms,
                                         cluster::ElementsChange& slice) override;

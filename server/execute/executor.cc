@@ -17,13 +17,13 @@ namespace cartwheel::server {
 namespace {
 
 constexpr std::string_view kTooManyZeros =
-    "ERR the command needs all bytes of sparse strings that are longer than 1 GiB together";
+    "ERR the command needs all bytes of strings that are longer than 1 GiB together";
 
 bool IsInParts(const std::optional<cluster::Value>& value) {
   return value && !value->is_plain();
 }
 
-// Sparse strings take next to no room, so a short command on a few of them could take all memory.
+// Zeros take no room, so a short command on a few long bitmaps could take all memory.
 bool AreTooLongAsPlain(std::span<const std::optional<cluster::Value>> values) {
   uint64_t bytes = 0;
   for (const auto& value : values) bytes += IsInParts(value) ? cluster::LengthOf(*value) : 0;
@@ -96,7 +96,8 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
                   reply,
                   outcome,
                   tells_events(),
-                  source.view != nullptr ? source.view->lane() : options.lane};
+                  source.view != nullptr ? source.view->lane() : options.lane,
+                  source.view != nullptr ? source.view->concurrency() : options.concurrency};
   const size_t reply_began = reply.size();
   for (;;) {
     if (!Decide(pass, source)) {
@@ -179,7 +180,7 @@ void Executor::MakeNotices(const Pass& pass, KeyView* view) {
           view != nullptr
               ? view->Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked, found)
               : replica_.Load(keys[i], now_ms, loaded, cluster::Items::kMayStayPacked);
-      if (value && *value) before[i] = (*value)->type;
+      if (value && *value) before[i] = cluster::ShownType((*value)->type);
     }
   }
   Outcome& outcome = pass.outcome;
@@ -218,8 +219,8 @@ bool Executor::Decide(const Pass& pass, const Source& source) {
   }
   if (!(source.merged.empty() ? ReadValues(pass, source.view) : ReadMerged(pass, source.merged)))
     return false;
-  if (std::ranges::any_of(values_, IsInParts) && !ReadsStringsInParts(pass.request.operation))
-      [[unlikely]] {
+  if (std::ranges::any_of(values_, IsInParts) &&
+      StringReadingOf(pass.request.operation) == StringReading::kWhole) [[unlikely]] {
     if (AreTooLongAsPlain(values_)) {
       pass.reply.Error(kTooManyZeros);
       return false;
@@ -236,6 +237,7 @@ void Executor::MakePlain(cluster::Value& string) {
   string.bytes = whole_strings_.emplace_front(cluster::WholeBytesOf(string));
   string.is_sparse = false;
   string.unstored = nullptr;
+  string.chunks = nullptr;
 }
 
 bool Executor::DecideOnContainer(const Pass& pass) {
@@ -249,6 +251,15 @@ bool Executor::DecideOnContainer(const Pass& pass) {
   if (!MakeReady(pass, nullptr)) return false;
   const auto container = replica_.LoadContainer(request.keys[0], loaded_);
   if (!container) return fail(container.error());
+  if ((*container)->paging && cluster::IsChunked((*container)->paging->type) &&
+      !std::holds_alternative<DynVersionOp>(request.operation)) {
+    const bool reads = std::holds_alternative<DynGetOp>(request.operation);
+    const auto one =
+        AsOneRecord(replica_, loaded_, reads ? &whole_strings_.emplace_front() : nullptr);
+    if (!one) return fail(cluster::ContainerFault::kMalformed);
+    Apply(pass, &*one);
+    return true;
+  }
   std::string text;
   if (!cluster::ShowsPages(**container, now_ms) ||
       !cluster::ShownValue(**container, now_ms, text)) {
@@ -301,6 +312,7 @@ void Executor::ForgetValues(size_t collections) {
   values_.clear();
   whole_strings_.clear();
   if (collections_.empty() && collections == 0) return;
+  chunks_.clear();
   collections_.clear();
   small_.clear();
   paged_.clear();
@@ -341,6 +353,7 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
     if (pass.options.on_load != nullptr) (*pass.options.on_load)(ref, loaded_.container());
     values_.push_back(*value);
     if (absent_is) AddCollection(pass, ref, found, view, *absent_is);
+    if (*value && cluster::IsChunked((*value)->type)) OpenChunks(pass, found, view);
   }
   return true;
 }
@@ -369,6 +382,8 @@ bool Executor::ReadMerged(const Pass& pass, std::span<const cluster::Container* 
     }
     values_.push_back(*value);
     if (absent_is) AddCollection(pass, request.keys[i], {.stored = &loaded_}, nullptr, *absent_is);
+    if (*value && cluster::IsChunked((*value)->type))
+      OpenChunks(pass, {.stored = &loaded_}, nullptr);
   }
   for (size_t i = 0; i < merged.size(); ++i) {
     std::vector<cluster::SiblingHead>& siblings = loaded_.siblings;
@@ -413,6 +428,24 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
       *packed, container, cluster::SmallCollection::Options{.counts = !replica_.is_alone()}));
 }
 
+// Makes the value that was just appended to values_ the string or filter that its chunks are.
+void Executor::OpenChunks(const Pass& pass, const KeyView::Found& found, KeyView* view) {
+  const std::span<const cluster::KeyRef> keys = pass.request.keys;
+  const size_t key = values_.size() - 1;
+  cluster::Value& value = *values_.back();
+  if (StringReadingOf(pass.request.operation) == StringReading::kNever)
+    return void(value.type = cluster::ShownType(value.type));
+  if (collections_.size() <= key) {
+    small_.reserve(keys.size());
+    while (collections_.size() < key)
+      collections_.push_back(
+          &small_.emplace_back(nullptr, value.type, cluster::SmallCollection::Options{}));
+    AddCollection(pass, keys[key], found, view, value.type);
+  }
+  chunks_.resize(keys.size());
+  value = chunks_[key].emplace(*collections_[key]).Shown(value);
+}
+
 void Executor::AddSmall(const cluster::Container* container, cluster::Type absent_is,
                         uint64_t next_number) {
   const std::optional<cluster::Value>& value = values_.back();
@@ -453,6 +486,12 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
               .encodings = collections_.empty() ? EncodingLimits{} : EncodingsOf(config_),
               .random = collections_.empty() ? 0 : cluster::NextRandom(random_state_),
               .lane = pass.lane,
+              .concurrency = pass.concurrency,
+              .longest_plain_filter =
+                  std::holds_alternative<BloomAddOp>(request.operation) ||
+                          std::holds_alternative<BloomLoadChunkOp>(request.operation)
+                      ? chunking_.LongestPlain(cluster::Type::kBloom, pass.concurrency)
+                      : UINT64_MAX,
               .may_wait = pass.options.may_block,
               .copies_in_slices = CopiesInSlices(pass),
               .most_text_at_once = MostTextAtOnce(pass),
@@ -471,6 +510,8 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
   if (const auto* const restore = std::get_if<RestoreOp>(&request.operation);
       restore != nullptr && changes_[0].kind() != cluster::Change::Kind::kNone)
     NoteRestore(request.keys[0], restore->use, now.unix_ms);
+  if (!changes_.empty() && changes_[0].kind() == cluster::Change::Kind::kSplice)
+    ChooseFormOfSplice(pass);
   pass.outcome.blocks = out.waits;
   if (out.is_wrong_type) pass.outcome.summary.status = Status::kWrongType;
   if (!out.more_keys.empty()) more_keys_ = std::move(out.more_keys);
@@ -479,8 +520,8 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
       std::ranges::none_of(collections_, &cluster::ChangingCollection::is_damaged)) {
     const bool moves = std::exchange(changes_[0], {}).kind() == cluster::Change::Kind::kDelete;
     if (out.copy_follows)
-      out.items_follow = std::make_unique<CopiedItems>(replica_, request.keys[0], *values_[0],
-                                                       collections_[0]->size());
+      out.items_follow = std::make_unique<CopiedItems>(replica_, request.keys[0], *collections_[0],
+                                                       values_[0]->expire_at);
     pass.outcome.sliced =
         std::make_unique<SlicedWrite>(replica_, request.keys, std::move(out.items_follow), moves);
   }
@@ -493,6 +534,19 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
   if (out.siblings_shown == 0) return;
   statistics_.CountSiblings(out.siblings_shown);
   NoteUse(request.keys[0], now);
+}
+
+// A HyperLogLog stays plain, since its siblings unite.
+void Executor::ChooseFormOfSplice(const Pass& pass) {
+  cluster::Change& change = changes_[0];
+  const Chunking::Key key{
+      .ref = pass.request.keys[0],
+      .before = values_[0].value_or(cluster::Value{.type = change.type(), .bytes = {}}),
+      .chunks = chunks_.empty() ? nullptr : &*chunks_[0]};
+  const bool stays_plain = std::holds_alternative<PfAddOp>(pass.request.operation);
+  chunking_.ChooseForm(
+      key, stays_plain ? UINT64_MAX : chunking_.LongestPlain(change.type(), pass.concurrency),
+      pass.options.now.monotonic_us, change);
 }
 
 bool Executor::CopiesInSlices(const Pass& pass) const {

@@ -26,6 +26,7 @@
 #include "server/client/notifications.h"
 #include "server/client/reply.h"
 #include "server/config/config.h"
+#include "server/execute/chunking.h"
 #include "server/execute/key_view.h"
 #include "server/execute/sliced_write.h"
 #include "server/ops/estimate_cache.h"
@@ -61,7 +62,8 @@ struct RunOptions {
   bool may_block = false;  // the command may block until there is an item, as BLPOP does
   bool may_slice = false;  // a large collection may be written over several turns (SlicedWrite)
   cluster::Decision decision{};
-  Lane lane{};                      // unless the source is a view, which has its own
+  Lane lane{};                                   // unless the source is a view, which has its own
+  Concurrency concurrency = Concurrency::kNone;  // the same
   const OnLoad* on_load = nullptr;  // is shown the record of each key whose value is read
 };
 
@@ -92,6 +94,7 @@ class Executor {
         conflicts_(conflicts),
         config_(config),
         identities_(identities),
+        chunking_(replica, config),
         random_state_(seed) {}
 
   // In a cluster: reports each use of a key to `eviction`, so that other owners learn of it too.
@@ -147,6 +150,7 @@ class Executor {
     Outcome& outcome;
     bool tells_events;
     Lane lane;
+    Concurrency concurrency;
   };
 
   bool Decide(const Pass& pass, const Source& source);
@@ -159,6 +163,8 @@ class Executor {
   void ForgetValues(size_t collections);
   void AddCollection(const Pass& pass, const cluster::KeyRef& ref, const KeyView::Found& found,
                      KeyView* view, cluster::Type absent_is);
+  void OpenChunks(const Pass& pass, const KeyView::Found& found, KeyView* view);
+  void ChooseFormOfSplice(const Pass& pass);
   void AddSmall(const cluster::Container* container, cluster::Type absent_is, uint64_t next_number);
   void Apply(const Pass& pass, const cluster::Container* container = nullptr,
              const InPages* pages = nullptr);
@@ -183,6 +189,7 @@ class Executor {
   ConflictLog& conflicts_;
   const Config& config_;
   const cluster::Identities& identities_;
+  Chunking chunking_;
   cluster::SharedEviction* eviction_ = nullptr;
   static inline const cluster::Tagging kNoRules{};
   const cluster::Tagging* tagging_ = &kNoRules;
@@ -205,8 +212,11 @@ class Executor {
   std::deque<cluster::Container> containers_;  // copies, for an operation on several collections
   std::vector<cluster::SmallCollection> small_;
   std::vector<std::unique_ptr<cluster::PagedCollection>> paged_;  // used only outside atomic blocks
-  std::vector<cluster::ChangingCollection*> collections_;  // one for each key, small or paged
-  std::vector<cluster::Collection*> seen_collections_;     // collections_, as OpInput takes them
+  // One for each key, small or paged. An operation on strings has them up to its last key in
+  // chunks.
+  std::vector<cluster::ChangingCollection*> collections_;
+  std::vector<std::optional<cluster::ChunkedValue>> chunks_;  // one for each key, or none
+  std::vector<cluster::Collection*> seen_collections_;        // collections_, as OpInput takes them
 };
 
 }  // namespace cartwheel::server

@@ -26,7 +26,7 @@ bool HasMoved(Event event) {
 
 cluster::Type TypeAfter(const cluster::Change& change, cluster::Type before) {
   using enum cluster::Change::Kind;
-  return change.kind() == kElements ? change.elements().type
+  return change.kind() == kElements ? cluster::ShownType(change.elements().type)
          : change.kind() == kPut    ? change.type()
                                     : before;
 }

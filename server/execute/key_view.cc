@@ -108,8 +108,9 @@ cluster::SmallCollection* KeyView::Grown(const cluster::KeyRef& ref) {
   const Entry& entry = found->second;
   Changing& collection = *entry.collection;
   const cluster::Container& container = collection.container.get();
-  const bool has_many =
-      container.elements.size() > kManyItems || container.element_counters.size() > kManyCounters;
+  const bool has_many = (entry.value && cluster::IsChunked(entry.value->type)) ||
+                        container.elements.size() > kManyItems ||
+                        container.element_counters.size() > kManyCounters;
   if (collection.grown == nullptr && has_many &&
       std::ranges::count(entry.changes, Change::Kind::kElements, &Change::kind) > 0) {
     collection.grown = std::make_unique<cluster::SmallCollection>(

@@ -27,6 +27,7 @@
 #include "cluster/replica/paged_collection.h"
 #include "cluster/replica/replica.h"
 #include "server/client/key_map.h"
+#include "server/ops/concurrency.h"
 #include "server/ops/key_event.h"
 #include "server/ops/lane.h"
 
@@ -61,9 +62,9 @@ class KeyView {
   // nullptr if the key has none. `value` and `found` are what Load has just given for the key.
   cluster::PagedCollection* Paged(const cluster::KeyRef& ref, const cluster::Value& value,
                                   const Found& found);
-  // Returns the key's collection if the block has changed it and it has many items, or nullptr.
-  // Like a large collection it keeps further changes of its items itself, so that a command does
-  // not cost as much as all items.
+  // Returns the key's collection if the block has changed it and it has many items or chunks, or
+  // nullptr. Like a large collection it keeps further changes of its items itself, so that a
+  // command does not cost as much as all items.
   cluster::SmallCollection* Grown(const cluster::KeyRef& ref);
   // As Grown, for a command that may change a collection which Load has just found packed in
   // `stored`. Its items stay packed for as long as the commands allow.
@@ -93,6 +94,8 @@ class KeyView {
   // Of the ids that the block's commands draw.
   void SetLane(Lane lane) { lane_ = lane; }
   Lane lane() const { return lane_; }
+  void SetConcurrency(Concurrency concurrency) { concurrency_ = concurrency; }
+  Concurrency concurrency() const { return concurrency_; }
 
   // Returns the keys that may differ from those of the replica.
   std::vector<cluster::KeyRef> keys() const;
@@ -152,6 +155,7 @@ class KeyView {
   std::string spoiled_by_;
   Notices notices_;
   Lane lane_;
+  Concurrency concurrency_ = Concurrency::kNone;
   std::function<void(const cluster::KeyRef&)> on_load_;
   cluster::Loaded loaded_;  // scratch, reused
 };

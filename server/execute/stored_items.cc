@@ -44,6 +44,23 @@ std::unique_ptr<cluster::ChangingCollection> LoadItems(cluster::Replica& store,
   return OpenItems(store, loaded, (*value)->type);
 }
 
+cluster::Context ContextOfItems(cluster::Replica& store, const cluster::LargeCollection& large) {
+  const cluster::ReceivedDots received = store.vnodes().ReceivedWithTurn(large.partition());
+  cluster::Context context;
+  for (const cluster::ActorId actor : received.actors()) {
+    const uint64_t base = received.BaseOf(actor);
+    const uint64_t highest = received.HighestOf(actor);
+    uint64_t first = 1;
+    for (uint64_t number = base + 1; number <= highest + 1; ++number) {
+      if (number <= highest && received.Has({actor, number})) continue;
+      if (first < number) context.AppendInterval({actor, first, number - 1});
+      first = number + 1;
+    }
+  }
+  context.Join(large.strays);
+  return context;
+}
+
 std::optional<std::string> StateOfKey(cluster::Replica& store, const cluster::KeyRef& ref,
                                       int64_t now_ms) {
   store.page_work().FinishSweep(ref);

@@ -27,6 +27,9 @@ std::unique_ptr<cluster::ChangingCollection> LoadItems(cluster::Replica& store,
                                                        const cluster::KeyRef& ref, int64_t now_ms,
                                                        cluster::Loaded& loaded);
 
+// A root does not name its items. Returns a context that does: all that this replica has received.
+cluster::Context ContextOfItems(cluster::Replica& store, const cluster::LargeCollection& large);
+
 // Returns what WATCH compares, or nullopt if a record is damaged.
 std::optional<std::string> StateOfKey(cluster::Replica& store, const cluster::KeyRef& ref,
                                       int64_t now_ms);

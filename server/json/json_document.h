@@ -21,7 +21,7 @@ class JsonDocument {
  public:
   // The items must outlive this object, and not change while it is used.
   explicit JsonDocument(cluster::Collection& items) : items_(items) {}
-  // The same, for a change that has a whole document in the order of its names.
+  // The same, for a change that has a whole document.
   explicit JsonDocument(const cluster::ElementsChange& whole) : items_(whole) {}
   JsonDocument(const JsonDocument&) = delete;
   JsonDocument& operator=(const JsonDocument&) = delete;

@@ -71,11 +71,55 @@ void JsonEditor::Insert(const JsonNode& array, uint64_t index, std::span<const J
     const auto element = document_.Element(array, static_cast<int64_t>(at));
     return element ? element->name.substr(kJsonIdBytes) : "";
   };
-  JsonPositions positions(index == 0 ? "" : position_at(index - 1), position_at(index),
-                          trees.size(), cluster::NextRandom(random_));
+  const std::string_view before = index == 0 ? "" : position_at(index - 1);
+  const std::string_view behind = position_at(index);
+  JsonPositions positions(before, behind, trees.size(), cluster::NextRandom(random_));
+  if (positions.bytes() > std::max({JsonPositions::kBytesBetween, before.size(), behind.size()}) &&
+      rules_.moves_elements && InsertWithMoves(array, index, trees, positions.bytes()))
+    return;
   for (size_t i = 0; i < trees.size() && document_.ok(); ++i)
     Write(JsonName(array.id(), positions.Next()).get(), 0, trees[i], array.depth + 1,
           Purpose::kElement);
+}
+
+// Spreads the new elements and their neighbours evenly, so that their positions are shorter than
+// `too_long`. Returns false if there is no room. More neighbours must get larger gaps, so an
+// insertion moves O(log n) of them on average (Bender et al., "Two simplified algorithms for
+// maintaining order in a list", 2002). Only elements that were inserted between others move, and
+// none with siblings.
+bool JsonEditor::InsertWithMoves(const JsonNode& array, uint64_t index,
+                                 std::span<const JsonTree> trees, size_t too_long) {
+  const auto stays = [this](const JsonNode& element) {
+    return element.name.size() <= kJsonIdBytes + JsonPositions::kBytesAtEnd ||
+           !document_.HiddenBy(element).empty();
+  };
+  for (uint64_t reach = 4, step = 256; document_.ok(); reach *= 4, step *= 8) {
+    JsonNodes near;
+    const uint64_t first = index - std::min(index, reach + 1);
+    document_.Slice(array, first, index + reach + 1, near);
+    const size_t at = std::min<size_t>(index - first, near.size());
+    size_t begin = at;
+    size_t end = at;
+    while (begin > 0 && at - begin < reach && !stays(near[begin - 1])) --begin;
+    while (end < near.size() && end - at < reach && !stays(near[end])) ++end;
+    const bool has_all = at - begin < reach && end - at < reach;
+    JsonPositions positions = JsonPositions::Spread(
+        begin == 0 ? "" : near[begin - 1].name.substr(kJsonIdBytes),
+        end == near.size() ? "" : near[end].name.substr(kJsonIdBytes), end - begin + trees.size(),
+        has_all ? 2 : step, cluster::NextRandom(random_));
+    if (positions.bytes() >= too_long) {
+      if (has_all) return false;
+      continue;
+    }
+    for (size_t i = begin; i < end; ++i) Drop(near[i].name);
+    const auto next_name = [&] { return JsonName(array.id(), positions.Next()); };
+    for (size_t i = begin; i < at; ++i) Store(next_name().get(), 0, near[i].text);
+    for (const JsonTree& tree : trees)
+      Write(next_name().get(), 0, tree, array.depth + 1, Purpose::kElement);
+    for (size_t i = at; i < end; ++i) Store(next_name().get(), 0, near[i].text);
+    return true;
+  }
+  return false;
 }
 
 void JsonEditor::Merge(const JsonNode& node, const JsonTree& patch) {

@@ -73,6 +73,8 @@ class JsonEditor {
 
   void Write(std::string_view name, uint64_t ordinal, const JsonTree& tree, int depth,
              Purpose purpose);
+  bool InsertWithMoves(const JsonNode& array, uint64_t index, std::span<const JsonTree> trees,
+                       size_t too_long);
   void WriteWithin(Within within);
   void WriteRun(const Within& at, std::string_view numbers);
   JsonId IdForObject(std::string_view name);

@@ -10,6 +10,7 @@ constexpr auto kListedName = &std::pair<std::string_view, std::string_view>::fir
 JsonItems::JsonItems(const cluster::ElementsChange& whole) : size_(whole.puts.size()) {
   list_.reserve(size_);
   for (const auto& put : whole.puts) list_.emplace_back(put.name, put.value);
+  SortList();
 }
 
 bool JsonItems::SearchesList() {
@@ -19,7 +20,13 @@ bool JsonItems::SearchesList() {
   if (++searches_ <= kFewSearches + size_ / kItemsForSearch) return false;
   list_.reserve(size_);
   items_->ForEach([this](const cluster::Item& item) { list_.emplace_back(item.name, item.value); });
+  SortList();
   return true;
+}
+
+// Pages have the members of one fine place in the order of their tiebreaks (page_range.h).
+void JsonItems::SortList() {
+  if (!std::ranges::is_sorted(list_, {}, kListedName)) std::ranges::sort(list_, {}, kListedName);
 }
 
 std::optional<cluster::Item> JsonItems::Find(std::string_view name) {

@@ -43,6 +43,7 @@ class JsonItems {
  private:
   bool has_list() const { return items_ == nullptr || !list_.empty(); }
   bool SearchesList();
+  void SortList();
 
   cluster::Collection* items_ = nullptr;
   uint64_t size_;

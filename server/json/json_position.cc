@@ -29,16 +29,29 @@ uint64_t JsonPositions::IndexOf(std::string_view position) {
   return cluster::LoadBig<kDigitBytes>(position.data()) - kDigitEnd / 2;
 }
 
+JsonPositions::JsonPositions(std::string_view before, std::string_view behind, uint64_t count,
+                             uint64_t random)
+    : JsonPositions(before, behind, count, {1, kInnerStep}, random) {}
+
+JsonPositions JsonPositions::Spread(std::string_view before, std::string_view behind,
+                                    uint64_t count, uint64_t least_step, uint64_t random) {
+  return {before,
+          behind,
+          count,
+          {std::min(least_step, kDigitEnd / 2 / (count + 1)), kDigitEnd},
+          random};
+}
+
 // No position ends with 0, so there is room before each.
 JsonPositions::JsonPositions(std::string_view before, std::string_view behind, uint64_t count,
-                             uint64_t random) {
+                             Steps steps, uint64_t random) {
   for (;; at_ += kDigitBytes) {
     const bool has_low = at_ + kDigitBytes <= before.size();
     const bool has_high = at_ + kDigitBytes <= behind.size();
     const uint64_t low = has_low ? cluster::LoadBig<kDigitBytes>(&before[at_]) : 0;
     const uint64_t high = has_high ? cluster::LoadBig<kDigitBytes>(&behind[at_]) : kDigitEnd;
-    if (high > low + count) {
-      step_ = std::min(at_ == 0 ? 1 : kInnerStep, (high - low) / (count + 1));
+    if (high >= low + (count + 1) * (at_ == 0 ? 1 : steps.least)) {
+      step_ = std::min(at_ == 0 ? 1 : steps.most, (high - low) / (count + 1));
       number_ = has_low ? low + step_ : high - count * step_;
       if (has_low == has_high) number_ = (low + high - (count - 1) * step_) / 2;
       break;

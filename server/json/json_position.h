@@ -1,6 +1,6 @@
-// The positions of a JSON array's elements. A position never changes, and there is room between any
-// two. It is a row of numbers of 6 bytes, big-endian. An element that joins an existing array ends
-// with a random one, so two nodes never give the same position.
+// The positions of a JSON array's elements. There is room between any two. It is a row of numbers
+// of 6 bytes, big-endian. An element that joins an existing array ends with a random one, so two
+// nodes never give the same position.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +18,26 @@ class JsonPositions {
   // For `count` elements between two positions. "" stands for an end of the array.
   JsonPositions(std::string_view before, std::string_view behind, uint64_t count, uint64_t random);
 
+  // The same, but as far apart as they can be, and by at least `least_step`.
+  static JsonPositions Spread(std::string_view before, std::string_view behind, uint64_t count,
+                              uint64_t least_step, uint64_t random);
+
+  // The length of a position that was appended or prepended, and of one between two such.
+  static constexpr size_t kBytesAtEnd = 12;
+  static constexpr size_t kBytesBetween = 18;
+  size_t bytes() const { return bytes_.size(); }
+
   // The result is valid until the next call.
   std::string_view Next();
 
  private:
+  struct Steps {
+    uint64_t least;
+    uint64_t most;  // except in the first number, where it is 1
+  };
+  JsonPositions(std::string_view before, std::string_view behind, uint64_t count, Steps steps,
+                uint64_t random);
+
   std::string bytes_;
   size_t at_ = 0;  // of the number that counts
   uint64_t number_ = 0;

@@ -13,8 +13,9 @@ struct JsonRules {
 
   uint64_t most_bytes = 512UL << 20;  // of a document's items
   int most_depth = kDeepest;
-  bool is_of_valkey = false;  // the dialect (docs/json.md)
-  bool packs_arrays = true;   // false while a member has release 0.4
+  bool is_of_valkey = false;   // the dialect (docs/json.md)
+  bool packs_arrays = true;    // false while a member has release 0.4
+  bool moves_elements = true;  // false while another node may change them
   // It times regular expressions. Without one, each counts for the most that it may take.
   int64_t (*stopwatch_us)() = nullptr;
 };

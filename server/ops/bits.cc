@@ -113,21 +113,26 @@ std::optional<uint64_t> FindFirst(bool wanted, std::string_view bytes, const Bit
   return std::nullopt;
 }
 
+// The windows grow, so the search costs about as much as the bytes before its result.
 std::optional<uint64_t> FindFirstOne(const Value& string, const BitSpan& span) {
+  if (string.is_plain()) return FindFirst(true, string.bytes, span);
   std::optional<uint64_t> first;
-  cluster::ForEachPart(string, span.first_byte(), span.end_byte(),
-                       [&](uint64_t offset, std::string_view part) {
-                         if (first && *first < offset * 8) return;
-                         if (const auto found = FindFirst(true, part, span.Within(offset, part)))
-                           first = offset * 8 + *found;
-                       });
+  for (uint64_t from = span.first_byte(), bytes = 256; !first && from < span.end_byte();
+       from += std::exchange(bytes, 4 * bytes)) {
+    cluster::ForEachPart(string, from, std::min(from + bytes, span.end_byte()),
+                         [&](uint64_t offset, std::string_view part) {
+                           if (first && *first < offset * 8) return;
+                           if (const auto found = FindFirst(true, part, span.Within(offset, part)))
+                             first = offset * 8 + *found;
+                         });
+  }
   return first;
 }
 
-// A sparse string has no parts for its zeros, so this reads all bytes, a few at a time.
+// A string may have no parts for its zeros, so this reads all bytes, a few at a time.
 std::optional<uint64_t> FindFirstZero(const Value& string, const BitSpan& span) {
   if (string.is_plain()) return FindFirst(false, string.bytes, span);
-  constexpr uint64_t kAtOnce = 256;
+  constexpr uint64_t kAtOnce = 2048;
   std::string part;
   for (uint64_t offset = span.first_byte(); offset < span.end_byte(); offset += part.size()) {
     part.resize(std::min(kAtOnce, span.end_byte() - offset));
@@ -192,7 +197,7 @@ std::string CombineParts(BitOpOp::Function function, std::span<const std::string
   return result;
 }
 
-// Goes part by part, so the zeros of sparse sources never exist at once.
+// Goes part by part, so the zeros of its sources never exist at once.
 std::string CombineBits(BitOpOp::Function function, std::span<const std::optional<Value>> sources,
                         size_t length) {
   const size_t most = std::clamp<size_t>((4 << 20) / sources.size(), kWordBits, 16 << 10);
@@ -229,7 +234,7 @@ void Apply(const SetBitOp& op, const OpInput& in, OpOutput& out) {
   string.Read(offset, {&byte, 1});
   const bool old_bit = BitAt({&byte, 1}, op.offset % 8);
   out.reply.Integer(old_bit ? 1 : 0);
-  if (offset < string.length() && old_bit == op.bit) return;
+  if (old_bit == op.bit && (byte != 0 || offset < string.length())) return;
   if (old_bit != op.bit) byte = static_cast<char>(byte ^ 0x80 >> op.offset % 8);
   string.Write(offset, {&byte, 1});
   out.changes[0] = string.TakeChange();

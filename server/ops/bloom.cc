@@ -9,6 +9,7 @@
 #include "server/ops/bloom_editor.h"
 #include "server/ops/collection_value.h"
 #include "server/ops/dumped_filter.h"
+#include "server/ops/string_value.h"
 #include "server/text/text.h"
 
 namespace cartwheel::server {
@@ -16,6 +17,10 @@ namespace {
 
 constexpr std::string_view kNoFilter = "ERR not found";
 constexpr std::string_view kBadFilter = "ERR the Bloom filter is ill-formed";
+
+BloomEditor::Limits LimitsOf(const OpInput& in) {
+  return {in.max_string_bytes, in.longest_plain_filter};
+}
 
 // The reply ends with the first error.
 void AddToFilter(const BloomAddOp& op, BloomEditor& filter, OpOutput& out) {
@@ -70,8 +75,8 @@ void ReplyLayers(const BloomEditor& filter, resp::ReplyWriter& reply) {
   reply.Bulk(fmt::format("size:{}", filter.Items()));
   for (const cluster::BloomLayer& layer : filter.layout().layers)
     reply.Bulk(fmt::format("bytes:{} bits:{} hashes:{} hashwidth:64 capacity:{} size:{} ratio:{:g}",
-                           layer.bytes(), layer.bits, layer.hashes, layer.capacity,
-                           filter.ItemsIn(layer), layer.error));
+                           layer.bytes(), layer.bits, layer.hashes, layer.capacity, layer.items,
+                           layer.error));
 }
 
 // A cursor is 1 and an offset in the bits of all layers. Returns the offset in the filter, and the
@@ -106,8 +111,9 @@ void Apply(const BloomAddOp& op, const OpInput& in, OpOutput& out) {
   if (in.values[0] && reserves) return out.reply.Error("ERR item exists");
   if (!in.values[0] && op.form == BloomAddOp::Form::kManyIfExists)
     return out.reply.Error(kNoFilter);
-  BloomEditor filter(in.values[0].value_or(cluster::Value{}), in.max_string_bytes);
-  const std::string_view error = in.values[0] ? kBadFilter : filter.Create(op.shape);
+  BloomEditor filter(in.values[0].value_or(cluster::Value{}), LimitsOf(in));
+  const bool is_new = filter.layout().layers.empty() && BytesOf(in.values[0]).empty();
+  const std::string_view error = is_new ? filter.Create(op.shape) : kBadFilter;
   if (filter.layout().layers.empty()) return out.reply.Error(error);
   reserves ? out.reply.Ok() : AddToFilter(op, filter, out);
   out.changes[0] = filter.TakeChange();
@@ -118,8 +124,9 @@ void Apply(const BloomAddOp& op, const OpInput& in, OpOutput& out) {
 void Apply(const BloomReadOp& op, const OpInput& in, OpOutput& out) {
   using enum BloomReadOp::Question;
   const bool is_filter = in.values[0] && in.values[0]->type == cluster::Type::kBloom;
-  const BloomEditor filter(is_filter ? *in.values[0] : cluster::Value{}, 0);
-  if (is_filter && filter.layout().layers.empty()) return out.reply.Error(kBadFilter);
+  const BloomEditor filter(is_filter ? *in.values[0] : cluster::Value{}, {});
+  if (is_filter && filter.layout().layers.empty() && !in.values[0]->bytes.empty())
+    return out.reply.Error(kBadFilter);
   if (op.question > kMExists && !CheckType(in.values[0], cluster::Type::kBloom, out)) return;
   if (op.question > kCard && !is_filter) return out.reply.Error(kNoFilter);
   switch (op.question) {
@@ -137,23 +144,22 @@ void Apply(const BloomReadOp& op, const OpInput& in, OpOutput& out) {
 // The cursor is the one that BF.SCANDUMP has returned with the chunk, so it names the chunk's end.
 void Apply(const BloomLoadChunkOp& op, const OpInput& in, OpOutput& out) {
   if (!CheckType(in.values[0], cluster::Type::kBloom, out)) return;
+  BloomEditor filter(in.values[0].value_or(cluster::Value{}), LimitsOf(in));
   if (!in.values[0]) {
     if (op.cursor != 1) return out.reply.Error(kNoFilter);
-    auto empty = FilterOfFirstChunk(op.chunk, in.max_string_bytes);
+    const auto empty = LayoutInFirstChunk(op.chunk, in.max_string_bytes);
     if (!empty) return out.reply.Error(empty.error());
-    out.changes[0] =
-        cluster::Change::PutOwned(*std::move(empty), cluster::kNoExpiry, cluster::Type::kBloom);
+    filter.Create(*empty);
   } else {
     if (op.cursor <= std::ssize(op.chunk)) return out.reply.Error(kBadChunk);
-    BloomEditor filter(*in.values[0], in.max_string_bytes);
     const auto [offset, bytes] =
         PlaceOfChunk(filter.layout(), static_cast<uint64_t>(op.cursor) - op.chunk.size());
     if (bytes == 0) return out.reply.Error("ERR invalid offset - no link found");
     if (bytes < op.chunk.size())
       return out.reply.Error("ERR invalid chunk - Too big for current filter");
     filter.Write(offset, op.chunk);
-    out.changes[0] = filter.TakeChange();
   }
+  out.changes[0] = filter.TakeChange();
   out.Tell({kModuleEvents, "bloom.load"});
   out.reply.Ok();
 }

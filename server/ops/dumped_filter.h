@@ -1,5 +1,5 @@
 // A Bloom filter as Redis dumps it, and the first chunk of BF.SCANDUMP. The readers accept any
-// bytes, and return the stored form. They refuse the hashes of 32 bits that the first releases of
+// bytes. They refuse the hashes of 32 bits that the first releases of
 // RedisBloom had.
 #pragma once
 
@@ -14,14 +14,15 @@ namespace cartwheel::server {
 
 inline constexpr std::string_view kBadChunk = "ERR received bad data";
 
-// Appends the type and the value.
+// Appends the type, and then the value.
+void BeginDumpedFilter(std::string& out);
 void AppendDumpedFilter(std::string_view filter, std::string& out);
-// The error is a reply.
+// Returns the stored form. The error is a reply.
 std::expected<std::string, std::string_view> ReadDumpedFilter(ModuleReader& in);
 
 std::string FirstChunkOf(const BloomEditor& filter);
-// Returns a filter in which no bit is set. The error is a reply.
-std::expected<std::string, std::string_view> FilterOfFirstChunk(std::string_view chunk,
-                                                                uint64_t most_bytes);
+// The error is a reply.
+std::expected<cluster::BloomLayout, std::string_view> LayoutInFirstChunk(std::string_view chunk,
+                                                                         uint64_t most_bytes);
 
 }  // namespace cartwheel::server

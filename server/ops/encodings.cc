@@ -64,6 +64,7 @@ std::string_view NameOfEncoding(const cluster::Value& value, cluster::Collection
 
 std::string_view NameOf(cluster::Type type) {
   switch (type) {
+    case cluster::Type::kChunkedString:
     case cluster::Type::kString: return "string";
     case cluster::Type::kList: return "list";
     case cluster::Type::kSet: return "set";
@@ -71,7 +72,9 @@ std::string_view NameOf(cluster::Type type) {
     case cluster::Type::kHash: return "hash";
     case cluster::Type::kStream: return "stream";
     case cluster::Type::kJson: return "ReJSON-RL";
+    case cluster::Type::kChunkedFilter:
     case cluster::Type::kBloom: return "MBbloom--";
+    case cluster::Type::kRemains:
     case cluster::Type::kExpiry: break;
   }
   return "none";

@@ -25,6 +25,7 @@ void Apply(const JsonOp& op, const OpInput& in, OpOutput& out) {
   const size_t began = out.reply.size();
   JsonOp here = op;
   here.rules.packs_arrays = in.are_members_exact;
+  here.rules.moves_elements = in.concurrency == Concurrency::kNone;
   here.rules.stopwatch_us = in.stopwatch_us;
   JsonCall call(here, in, out, 0);
   op.run(call);

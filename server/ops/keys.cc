@@ -34,18 +34,24 @@ std::optional<int64_t> AbsoluteMs(int64_t base_ms, int64_t time, bool seconds) {
   return std::min(ms, cluster::kMaxExpireAt);
 }
 
+// Returns false if a copy of the key is a plain string or filter.
+bool IsCopiedByItems(const OpInput& in, const Value& value) {
+  if (value.chunks == nullptr) return cluster::IsCollection(value.type);
+  return value.type == cluster::Type::kBloom || in.concurrency != Concurrency::kAny;
+}
+
 // The bytes of a key are copied: the store may move them once the first of the changes is made.
 Change CopyOf(const OpInput& in, size_t key) {
   const Value& value = *in.values[key];
-  if (!cluster::IsCollection(value.type)) return cluster::AsPut(value);
-  auto copy = cluster::ElementsChange::Replacing(value.type, value.expire_at);
+  if (!IsCopiedByItems(in, value)) return cluster::AsPut(value);
+  auto copy = cluster::ElementsChange::Replacing(in.collections[key]->type(), value.expire_at);
   copy.puts.reserve(in.collections[key]->size());
   in.collections[key]->ForEach([&](const cluster::Item& item) { copy.Append(item); });
   return Change::Elements(std::move(copy));
 }
 
 void CopyFirstToSecond(const OpInput& in, OpOutput& out) {
-  out.copy_follows = in.copies_in_slices && cluster::IsCollection(in.values[0]->type);
+  out.copy_follows = in.copies_in_slices && IsCopiedByItems(in, *in.values[0]);
   if (!out.copy_follows) out.changes[1] = CopyOf(in, 0);
 }
 
@@ -55,7 +61,7 @@ uint64_t BytesOfCopy(const OpInput& in, size_t key, uint64_t most) {
   constexpr uint64_t kBytesBesideItem = 16;
   uint64_t bytes = in.keys[key].key.size();
   if (!in.values[key]) return bytes;
-  if (const Value& value = *in.values[key]; !cluster::IsCollection(value.type)) {
+  if (const Value& value = *in.values[key]; !IsCopiedByItems(in, value)) {
     const bool stays_sparse = value.is_sparse && value.unstored == nullptr;
     return bytes + (stays_sparse ? value.bytes.size() : cluster::LengthOf(value));
   }
@@ -224,7 +230,7 @@ void Apply(const MemoryUsageOp&, const OpInput& in, OpOutput& out) {
   if (const auto stored =
           in.collections.empty() ? std::nullopt : in.collections[0]->stored_bytes()) {
     record += *stored;
-  } else if (cluster::IsCollection(in.values[0]->type)) {
+  } else if (cluster::IsCollection(in.values[0]->type) || in.values[0]->chunks != nullptr) {
     constexpr size_t kBesideAnItem = 3;  // lengths, and the number of its write
     cluster::Collection& collection = *in.collections[0];
     collection.ForEach([&](const cluster::Item& item) {

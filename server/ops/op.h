@@ -21,6 +21,7 @@
 #include "cluster/record/identity.h"
 #include "cluster/record/value.h"
 #include "resp/reply_writer.h"
+#include "server/ops/concurrency.h"
 #include "server/ops/encoding_limits.h"
 #include "server/ops/item_source.h"
 #include "server/ops/key_event.h"
@@ -58,8 +59,10 @@ struct OpInput {
   // Of an operation with kAbsentIs: one for each key. One that is changed is the key's change.
   std::span<cluster::Collection* const> collections = {};
   EncodingLimits encodings{};
-  uint64_t random = 0;    // another one for each operation
-  Lane lane{};            // of the ids that it draws
+  uint64_t random = 0;  // another one for each operation
+  Lane lane{};          // of the ids that it draws
+  Concurrency concurrency = Concurrency::kNone;
+  uint64_t longest_plain_filter = UINT64_MAX;  // a longer one goes into chunks
   bool may_wait = false;  // the client can be made to wait for what a blocking operation wants
   bool copies_in_slices = false;        // the first key is too large to be copied at once
   size_t most_text_at_once = SIZE_MAX;  // a longer document goes to OpOutput::items_follow

@@ -68,18 +68,23 @@ bool MergesWithUnread(const Operation& operation) {
       operation);
 }
 
-bool ReadsStringsInParts(const Operation& operation) {
+StringReading StringReadingOf(const Operation& operation) {
+  using enum StringReading;
   return std::visit(
       []<typename Op>(const Op& op) {
         if constexpr (kIsOneOf<Op, SetOp>) {
-          return !op.return_old && op.condition < SetOp::Condition::kIfEqual;
+          return op.return_old || op.condition >= SetOp::Condition::kIfEqual ? kWhole : kNever;
         } else if constexpr (requires { Op::kAbsentIs; }) {
-          return !kIsOneOf<Op, SortOp, DumpOp>;
+          return kIsOneOf<Op, SortOp, DumpOp> ? kWhole : kInParts;
+        } else if constexpr (kIsOneOf<Op, SetNxOp, MSetNxOp, MSetExOp, DelOp, DeleteExpiredOp,
+                                      ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp>) {
+          return kNever;
         } else {
-          return kIsOneOf<Op, AppendOp, StrLenOp, GetRangeOp, SetRangeOp, SetBitOp, GetBitOp,
-                          BitCountOp, BitPosOp, BitFieldOp, BitOpOp, SetNxOp, MSetNxOp, MSetExOp,
-                          DelOp, DeleteExpiredOp, ExistsOp, TypeOp, TtlOp, ExpireOp, PersistOp,
-                          BloomAddOp, BloomReadOp, BloomLoadChunkOp>;
+          return kIsOneOf<Op, GetOp, GetExOp, GetDelOp, AppendOp, StrLenOp, GetRangeOp, SetRangeOp,
+                          SetBitOp, GetBitOp, BitCountOp, BitPosOp, BitFieldOp, BitOpOp, BloomAddOp,
+                          BloomReadOp, BloomLoadChunkOp>
+                     ? kInParts
+                     : kWhole;
         }
       },
       operation);

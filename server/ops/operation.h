@@ -90,9 +90,9 @@ inline bool KnowsSiblings(const Operation& operation) {
 }
 // Whether the changes of the update merge with writes that it has not read (op.h).
 bool MergesWithUnread(const Operation& operation);
-// Whether it copes with strings that are not plain (Value::is_plain), or never looks at their
-// bytes. Other operations get each string whole.
-bool ReadsStringsInParts(const Operation& operation);
+// How it reads the bytes of strings. Only with kWhole is each of them plain (Value::is_plain).
+enum class StringReading : uint8_t { kNever, kInParts, kWhole };
+StringReading StringReadingOf(const Operation& operation);
 // What a key is taken for that does not exist; nullopt if the operation looks at no collections.
 std::optional<cluster::Type> AbsentIs(const Operation& operation);
 // Returns the places of all items that it looks at, or none if it may look at any.

@@ -81,6 +81,7 @@ std::string EncodeRedisDump(const cluster::Value& value, cluster::Collection* co
     out.push_back(static_cast<char>(RdbObject::kString));
     AppendRdbString(value.bytes, out);
   } else if (value.type == cluster::Type::kBloom) {
+    BeginDumpedFilter(out);
     AppendDumpedFilter(value.bytes, out);
   } else if (value.type == cluster::Type::kJson) {
     BeginDumpedJson(out);

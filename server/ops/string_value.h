@@ -22,7 +22,7 @@ inline bool CheckString(const std::optional<cluster::Value>& value, OpOutput& ou
   return false;
 }
 
-// An absent key reads as the empty string. Not for operations that ReadsStringsInParts.
+// An absent key reads as the empty string. It has no bytes unless it is plain.
 inline std::string_view BytesOf(const std::optional<cluster::Value>& value) {
   return value ? value->bytes : std::string_view();
 }

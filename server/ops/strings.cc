@@ -24,11 +24,9 @@ using OptionalValue = std::optional<cluster::Value>;
 constexpr OptionalValue kUnseen;
 
 void ReplyBytes(const OptionalValue& value, OpOutput& out) {
-  if (value) {
-    out.reply.Bulk(value->bytes);
-  } else {
-    out.reply.Null();
-  }
+  if (!value) return out.reply.Null();
+  if (value->is_plain()) return out.reply.Bulk(value->bytes);
+  cluster::ReadPart(*value, 0, out.reply.BulkToFill(cluster::LengthOf(*value)));
 }
 
 constexpr size_t kDigestDigits = 16;
@@ -229,10 +227,7 @@ void Apply(const GetRangeOp& op, const OpInput& in, OpOutput& out) {
   if (start > end) return out.reply.Bulk("");
   const auto offset = static_cast<size_t>(start);
   const auto length = static_cast<size_t>(end - start) + 1;
-  if (string.is_plain()) return out.reply.Bulk(string.bytes.substr(offset, length));
-  std::string part(length, '\0');
-  cluster::ReadPart(string, offset, part);
-  out.reply.Bulk(part);
+  cluster::ReadPart(string, offset, out.reply.BulkToFill(length));
 }
 
 void Apply(const SetRangeOp& op, const OpInput& in, OpOutput& out) {

@@ -65,11 +65,14 @@ size_t ConflictLog::Note(ConflictKind kind, const cluster::KeyRef& ref,
   return added;
 }
 
-// The versions of a set's member are all alike. An item of a list has no name that a client knows.
+// The versions of a set's member are all alike, and those of a chunk unite. An item of a list has
+// no name that a client knows.
 size_t ConflictLog::NoteItem(const cluster::KeyRef& ref, const cluster::ItemSiblings& item,
                              int64_t now_ms, uint64_t max_entries) {
   const cluster::Type type = item.versions.front().type;
-  if (type == cluster::Type::kSet || (!item.was_shown && !item.was_replaced)) return 0;
+  if (type == cluster::Type::kSet || cluster::IsChunked(type) ||
+      (!item.was_shown && !item.was_replaced))
+    return 0;
   std::optional<std::string_view> name = type == cluster::Type::kList ? "" : item.name();
   if (type == cluster::Type::kJson) name = NameOfJsonConflict(item.versions);
   if (!name) return 0;

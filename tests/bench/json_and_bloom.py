@@ -24,9 +24,14 @@ def rows(node):
             node("JSON.SET", "json", "$", json.dumps(value))
             yield size, count, "PING", f"JSON.GET json {path}", "HGET hash f{i}"
             yield size, count, "PING", f"JSON.NUMINCRBY json {path} 1", "HINCRBY hash f{i} 1"
-    for capacity in 100, 1_000_000:
+    for capacity in 100, 1_000_000, 200_000_000:
         yield (f"made for {capacity:,}", 800, f"DEL filter; BF.RESERVE filter 0.01 {capacity}; BF.ADD filter first",
                "BF.ADD filter a{n}; BF.ADD filter b{n}", "SETBIT bits {i} 1; SETBIT bits {i} 0")
+    node("SETBIT", "chunks", 8_000_000, 0)
+    node("SETRANGE", "chunks", 0, "x" * 1_000_000)
+    node("SET", "plain", "x" * 1_000_000)
+    for operation in "SETRANGE {} {{i}} {{n}}", "GETBIT {} {{i}}", "BITCOUNT {}", "GET {}":
+        yield "1 MB in chunks", 990_000, "PING", operation.format("chunks"), operation.format("plain")
 
 
 def main():

@@ -106,7 +106,7 @@ class Load(threading.Thread):
     def __init__(self, servers):
         super().__init__(daemon=True)
         self.servers, self.client, self.restarting, self.ends, self.rounds = servers, Client(), None, False, 0
-        self.faults, self.uncertain = [], 0
+        self.faults, self.uncertain, self.has_earlier_member = [], 0, True
         self.reads = []  # (a command, its reply) for each acknowledged lasting write
         self.sent, self.acknowledged = collections.Counter(), collections.Counter()  # the increments of each counter
         self.added = collections.defaultdict(set)  # the acknowledged items of each sequence
@@ -138,6 +138,9 @@ class Load(threading.Thread):
 
     def write_lasting(self, i, server, other):
         for write, read, reply in lasting_writes(i):
+            # Without a member of 0.4, this write would store chunks, and there would be no way back.
+            if write[1] == "sparse" and not self.has_earlier_member:
+                continue
             self.send(server, write)
             self.reads.append((read, reply))
             self.expect(other, read, reply)
@@ -307,6 +310,9 @@ def upgrade_and_go_back(members, earlier, present):
             load.await_rounds()
             for program in (present, earlier):
                 for server in servers:
+                    if program is present and server is servers[-1]:
+                        load.has_earlier_member = False
+                        load.await_rounds()
                     restart(server, program, load)
                     load.await_rounds()
                     wanted = "5" if program is present and server is servers[-1] else "4"
@@ -314,6 +320,7 @@ def upgrade_and_go_back(members, earlier, present):
                     if told - {wanted}:
                         load.faults.append(f"common_protocol is {told} after the restart of {server.name}")
                     if server is servers[0]:
+                        load.has_earlier_member = True
                         check_export(server, load)
                 if program is present:
                     load.check_reads(servers[0], list(load.reads))

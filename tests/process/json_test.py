@@ -12,6 +12,11 @@ def text_of(value):
     return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
+def is_in_pages(node, key):
+    info = node("DYN.KEYINFO", key)
+    return info[info.index(b"pages") + 1] > 0
+
+
 def skip_snapshot(link, stream):
     link.sendall(b"REPLCONF capa eof\r\nPSYNC ? -1\r\n")
     mark, tail = next(line[5:-2] for line in stream if line.startswith(b"$EOF:")), b""
@@ -92,11 +97,14 @@ class Documents(unittest.TestCase):
 
     def test_both_types_move_by_file_by_replication_and_by_backup(self):
         def dumps_of(node):
-            return [node("DUMP", key) for key in ("large", "small", "filter")]
+            return [node("DUMP", key) for key in ("large", "small", "filter", "bitmap")]
 
         source = self.lab.cartwheel("--backup", self.lab.directory / "backups")
         source("JSON.MSET", "large", "$", text_of([{"n": i} for i in range(20_000)]), "small", "$", 7)
         source("BF.MADD", "filter", *range(50_000))
+        for bit in 8_000_000, 77:
+            source("SETBIT", "bitmap", bit, 1)
+        self.assertTrue(is_in_pages(source, "filter") and is_in_pages(source, "bitmap"))
         copy = self.lab.cluster(3, *PATIENT)[1]
         copy("DYN.IMPORT", "FILE", str(source.export()))
         self.assertTrue(dumps_of(copy) == dumps_of(source))
@@ -106,6 +114,7 @@ class Documents(unittest.TestCase):
             skip_snapshot(link, stream)
             source("JSON.NUMINCRBY", "large", "$[5].n", 1)
             source("BF.ADD", "filter", "later")
+            source("APPEND", "bitmap", "later")
             while dumps_of(copy) != dumps_of(source):
                 copy(*next_write(stream))
 
@@ -113,6 +122,25 @@ class Documents(unittest.TestCase):
         source("FLUSHALL")
         restore(source, "BEFORE-FLUSH", "COMMIT")
         self.assertTrue(dumps_of(source) == before)
+
+    def test_a_value_goes_into_pages_when_its_flushes_cost_too_much(self):
+        node = self.lab.cartwheel()
+        for key in "busy", "quiet":
+            node("SET", key, "x" * 3_000_000)
+        for flush in range(5):
+            node("SAVE")
+            changes = node.client.pipeline(transaction=False)
+            for bit in range(3000):
+                changes.setbit("busy", 8 * bit, (flush + 1) % 2)
+            changes.execute()
+        self.assertFalse(is_in_pages(node, "busy"))
+        for flush in range(12):
+            node("SAVE")
+            node("SETRANGE", "quiet", flush, "y")
+        self.assertTrue(is_in_pages(node, "quiet"))
+        node.kill()
+        node.start()
+        self.assertTrue(node("GET", "quiet") == b"y" * 12 + b"x" * (3_000_000 - 12))
 
 
 if __name__ == "__main__":

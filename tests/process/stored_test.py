@@ -452,6 +452,19 @@ class Release04(Release03):
         for node in nodes:
             self.expect_everything(node)
 
+    def test_long_values_are_the_same_in_chunks(self):
+        node = self.start("alone", "--collection-page-bytes", 32)
+        node("SETBIT", "bitmap", 7, 0)
+        node("SETBIT", "bitmap", 7, 1)
+        node("SETRANGE", "spliced early", 100, "early")
+        self.expect_long_strings(node)
+        self.assertEqual(node("BF.ADD", "large filter", "in chunks"), 1)
+        self.assertEqual(node("BF.MEXISTS", "large filter", *ITEMS, "never added"), [1] * len(ITEMS) + [0])
+        self.assertEqual(node("BF.CARD", "large filter"), len(ITEMS) + 1)
+        for key in "bitmap", "spliced early", "large filter":
+            info = node("DYN.KEYINFO", key)
+            self.assertGreater(info[info.index(b"pages") + 1], 0, key)
+
     def test_a_lone_node_restores_the_backup(self):
         self.restore_backup(lambda *options: [self.lab.cartwheel(*options)])
 

@@ -58,10 +58,10 @@ const std::vector<RegionLedger::Kind>& RegionLedger::Kinds() {
        {"BF.INSERT", "growing", "CAPACITY", "4", "ERROR", "1e-12", "ITEMS", "%"},
        {},
        {"BF.MEXISTS", "growing"}},
-      {"spliced",
-       {"BF.INSERT", "spliced", "CAPACITY", "600", "ERROR", "1e-12", "ITEMS", "%"},
+      {"large",
+       {"BF.INSERT", "large", "CAPACITY", "600", "ERROR", "1e-12", "ITEMS", "%"},
        {},
-       {"BF.MEXISTS", "spliced"}}};
+       {"BF.MEXISTS", "large"}}};
   return kKinds;
 }
 

@@ -14,24 +14,6 @@
 #include "server/peers/cluster_errors.h"
 
 namespace cartwheel::server {
-namespace {
-
-cluster::Context ContextOf(const cluster::ReceivedDots& received) {
-  cluster::Context context;
-  for (const cluster::ActorId actor : received.actors()) {
-    const uint64_t base = received.BaseOf(actor);
-    const uint64_t highest = received.HighestOf(actor);
-    uint64_t first = 1;
-    for (uint64_t number = base + 1; number <= highest + 1; ++number) {
-      if (number <= highest && received.Has({actor, number})) continue;
-      if (first < number) context.AppendInterval({actor, first, number - 1});
-      first = number + 1;
-    }
-  }
-  return context;
-}
-
-}  // namespace
 
 Branch::~Branch() {
   for (const StoredKey& key : keys_) holds_.Release(RefOf(key), holder_.branch);
@@ -145,11 +127,12 @@ Branch::KeyIntents Branch::Intents(std::string_view outcome, Ordering ordering) 
     const bool replaces = std::ranges::any_of(made, [](const cluster::Change& change) {
       return change.replaces_all() || change.kind() == cluster::Change::Kind::kSplice;
     });
-    intents.emplace_back(ref, EncodeIntent({.outcome = outcome,
-                                            .at_ms = began_.unix_ms,
-                                            .seen = replaces ? SeenOf(ref) : cluster::Seen(),
-                                            .changes = cluster::EncodeChanges(made),
-                                            .ordering = ordering}));
+    intents.emplace_back(
+        ref, EncodeIntent({.outcome = outcome,
+                           .at_ms = began_.unix_ms,
+                           .seen = replaces ? SeenOf(ref) : cluster::Seen(),
+                           .changes = cluster::EncodeChanges(made, replica_.are_members_exact()),
+                           .ordering = ordering}));
   }
   return intents;
 }
@@ -195,8 +178,7 @@ cluster::Change Branch::WholeString(const cluster::KeyRef& ref,
   return value ? cluster::AsPut(*value) : cluster::Change();
 }
 
-// The root of a large collection does not name its items. All that this replica has received stand
-// for them, so that an item which a plain write adds beside a passable intent stays.
+// An item which a plain write adds beside a passable intent stays.
 cluster::Seen Branch::SeenOf(const cluster::KeyRef& ref) {
   const auto container = replica_.LoadContainer(ref, loaded_);
   if (!container) return {};
@@ -204,8 +186,7 @@ cluster::Seen Branch::SeenOf(const cluster::KeyRef& ref) {
   const cluster::LargeCollection* const large = replica_.LargeOf(loaded_);
   if (large == nullptr) return seen;
   seen.in_pages.reset();
-  seen.context.Join(large->strays);
-  seen.context.Join(ContextOf(replica_.vnodes().ReceivedWithTurn(large->partition())));
+  seen.context.Join(ContextOfItems(replica_, *large));
   return seen;
 }
 

@@ -77,6 +77,7 @@ void Branches::Run(const Step& step, cluster::Time now) {
     auto branch = std::make_unique<Branch>(replica_, executor_, coordinator_.holds(),
                                            Holds::Holder{id, head.age}, now);
     branch->view().SetLane(step.lane);
+    branch->view().SetConcurrency(step.concurrency);
     open_.emplace(id, Open{std::move(branch), step.gateway, step.term});
   }
   Open* const open = Find(step);

@@ -10,17 +10,19 @@ namespace cartwheel::server {
 namespace {
 
 constexpr auto kPiled = storage::Keyspace::kData;
-constexpr size_t kPlaceBytes = 16;
+constexpr size_t kPlaceBytes = 24;
 
 std::string BytesOfPlace(cluster::ItemPlace place) {
   std::string bytes(kPlaceBytes, '\0');
   cluster::StoreBig<8>(place.coarse, bytes.data());
   cluster::StoreBig<8>(place.fine, &bytes[8]);
+  cluster::StoreBig<8>(place.tiebreak, &bytes[16]);
   return bytes;
 }
 
 cluster::ItemPlace PlaceInBytes(std::string_view bytes) {
-  return cluster::ItemPlace(cluster::LoadBig<8>(bytes.data()), cluster::LoadBig<8>(&bytes[8]));
+  return cluster::ItemPlace(cluster::LoadBig<8>(bytes.data()), cluster::LoadBig<8>(&bytes[8]),
+                            cluster::LoadBig<8>(&bytes[16]));
 }
 
 // A page's key is this prefix and its last place. Its value is its first place and its container.

@@ -21,7 +21,7 @@ auto TalkFields(StepAnswer& it) {
   return std::tie(it.refusal, it.partitions);
 }
 auto TalkFields(MomentCursor& it) {
-  return std::tie(it.partition, it.pass, it.offset, it.store_key, it.place.coarse, it.place.fine);
+  return std::tie(it.partition, it.pass, it.offset, it.store_key, it.coarse, it.fine);
 }
 auto TalkFields(AskPieces& it) {
   return std::tie(it.moment, it.reading, it.partitions, it.from, it.bytes);

@@ -63,7 +63,16 @@ struct MomentCursor {
   uint8_t pass = 0;     // over the pages of a key, or over the partition's changes
   uint64_t offset = 0;  // in the changes
   std::string store_key{};
-  cluster::ItemPlace place{};
+  // With `offset` as its tiebreak, these are the place of the next page of a key.
+  uint64_t coarse = 0;
+  uint64_t fine = 0;
+
+  cluster::ItemPlace place() const { return cluster::ItemPlace(coarse, fine, offset); }
+  void set_place(cluster::ItemPlace place) {
+    coarse = place.coarse;
+    fine = place.fine;
+    offset = place.tiebreak;
+  }
 };
 
 struct AskPieces {

@@ -35,8 +35,9 @@ bool HaveNewFormats(std::string_view pieces) {
   cluster::ByteReader in(pieces);
   cluster::Container container;
   while (const auto piece = TakePiece(in)) {
-    if (DecodeContainer(piece->container, container) &&
-        std::ranges::any_of(container.elements, cluster::HasNewFormat))
+    if (cluster::HasNewBorder(piece->range) ||
+        (DecodeContainer(piece->container, container) &&
+         std::ranges::any_of(container.elements, cluster::HasNewFormat)))
       return true;
   }
   return false;

@@ -73,17 +73,17 @@ bool PieceMaker::AddPagesOf(std::string_view root) {
   if (root != root_of_directory_) LoadDirectory(root);
   MomentCursor& at = out_.next;
   std::string page_key;
-  for (; at.pass <= 2; ++at.pass, at.place = cluster::kFirstPlace) {
-    for (const auto* page = directory_->From(at.place); page != nullptr;
+  for (; at.pass <= 2; ++at.pass, at.set_place(cluster::kFirstPlace)) {
+    for (const auto* page = directory_->From(at.place()); page != nullptr;
          page = directory_->Behind(page->range)) {
       if (is_full()) return false;
       cluster::EncodePageKey(root, page->range, page_key);
       auto piece = PieceOf(page_key, records_.Get(page_key).value_or(""));
       if (!piece) return false;
-      piece->range.first = std::max(page->range.first, at.place);
+      piece->range.first = std::max(page->range.first, at.place());
       if (at.pass == 1) piece->kind = Piece::Kind::kCountedPage;
       AppendPiece(*piece, out_.bytes);
-      at.place = page->range.last.next();
+      at.set_place(page->range.last.next());
     }
   }
   AppendPiece({Piece::Kind::kEndOfPages, root}, out_.bytes);

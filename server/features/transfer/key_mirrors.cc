@@ -46,9 +46,9 @@ cluster::LargeCollection* KeyMirrors::Open(const cluster::KeyRef& ref, Now now,
   if (!store_.pages().has_any() || !store_.Owns(partition) || !store_.IsComplete(partition))
     return nullptr;
   const auto shown = store_.Load(ref, now.unix_ms(), loaded_, cluster::Items::kMayStayPacked);
-  // The items of a document do not tell their paths, so it goes whole.
+  // The items of a document do not tell their paths, so it goes whole. So do chunks.
   if (!shown || !*shown || !cluster::IsCollection((*shown)->type) ||
-      (*shown)->type == cluster::Type::kJson)
+      cluster::IsSortedByName((*shown)->type))
     return nullptr;
   value = **shown;
   cluster::LargeCollection* const large = store_.LargeOf(loaded_);

@@ -1,17 +1,22 @@
 #include "server/features/transfer/paged_dump.h"
 
+#include "cluster/record/chunked_value.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/small_collection.h"
+#include "server/ops/dumped_filter.h"
 #include "server/ops/json_dump.h"
+#include "server/ops/rdb_objects.h"
 #include "server/ops/rdb_strings.h"
 
 namespace cartwheel::server {
 
-PagedDump::PagedDump(const cluster::Container& root, const EncodingLimits& limits)
+PagedDump::PagedDump(const cluster::Container& root, const EncodingLimits& limits,
+                     std::string_view filter)
     : limits_(limits),
       cleared_(cluster::DecodeCleared(root.paging->cleared)),
       drafts_(cluster::DecodeDrafts(root.paging->cleared)),
-      eras_(root) {}
+      eras_(root),
+      filter_(filter) {}
 
 void PagedDump::Hide(cluster::Container& page) const {
   cluster::DropCleared(page, cleared_);
@@ -25,6 +30,7 @@ void PagedDump::Count(cluster::Container& page) {
   for (size_t i = 0; i < items_.size(); ++i) {
     cluster::SmallCollection items(&page, cluster::kCollectionTypes[i], {});
     items_[i] += items.size();
+    if (items.type() == cluster::Type::kChunkedString) has_anchor_ |= items.Find("").has_value();
     if (items.type() == cluster::Type::kStream)
       items.ForEach([this](const cluster::Item& item) { CountOfStream(item); });
   }
@@ -44,7 +50,11 @@ void PagedDump::CountOfStream(const cluster::Item& item) {
 }
 
 std::string PagedDump::Begin(bool with_field_expiries) {
-  while (shown_ < items_.size() && items_[shown_] == 0) ++shown_;
+  const auto is_shown = [this](cluster::Type type) {
+    if (!filter_.empty()) return type == cluster::Type::kChunkedFilter;
+    return items_[shown_] > 0 && (type != cluster::Type::kChunkedString || has_anchor_);
+  };
+  while (shown_ < items_.size() && !is_shown(cluster::kCollectionTypes[shown_])) ++shown_;
   std::string out;
   if (shown_ == items_.size()) return out;
   const cluster::Type type = cluster::kCollectionTypes[shown_];
@@ -52,9 +62,11 @@ std::string PagedDump::Begin(bool with_field_expiries) {
     out += static_cast<char>(FormOfStream(stream_.has_producers, limits_));
     AppendRdbLength(stream_.nodes, out);
     stream_.size = {};
-  } else if (type == cluster::Type::kJson) {
-    document_ = cluster::ElementsChange::Replacing(type);
-    BeginDumpedJson(out);
+  } else if (cluster::IsSortedByName(type)) {
+    whole_ = cluster::ElementsChange::Replacing(type);
+    if (type == cluster::Type::kJson) BeginDumpedJson(out);
+    if (type == cluster::Type::kChunkedFilter) BeginDumpedFilter(out);
+    if (type == cluster::Type::kChunkedString) out += static_cast<char>(RdbObject::kString);
   } else {
     const bool expires = with_field_expiries && type == cluster::Type::kHash;
     table_.emplace(type, expires ? first_expiry_ : cluster::kNoExpiry, limits_)
@@ -68,7 +80,7 @@ void PagedDump::Append(cluster::Container& page, std::string& out) {
   cluster::SmallCollection(&page, cluster::kCollectionTypes[shown_], {})
       .ForEach([&](const cluster::Item& item) {
         --items_[shown_];
-        if (document_) return document_->Append(item);
+        if (whole_) return whole_->Append(item);
         table_ ? table_->Append(item, out) : AppendOfStream(item, out);
       });
 }
@@ -97,9 +109,20 @@ void PagedDump::EndNode(std::string& out) {
   stream_.size = {};
 }
 
+void PagedDump::EndWhole(std::string& out) {
+  if (whole_->type == cluster::Type::kJson) return AppendDumpedJson(JsonDocument(*whole_), out);
+  cluster::Container all;
+  cluster::MakeInView(*whole_, all);
+  cluster::SmallCollection chunks(&all, whole_->type, {});
+  std::string bytes = chunks.size() == 0 ? "" : cluster::WholeBytesOf(chunks);
+  if (whole_->type == cluster::Type::kChunkedString) return AppendRdbString(bytes, out);
+  if (!filter_.empty()) bytes = cluster::UniteFilters(std::move(filter_), bytes);
+  AppendDumpedFilter(bytes, out);
+}
+
 bool PagedDump::End(std::string& out) {
-  if (document_) {
-    AppendDumpedJson(JsonDocument(*document_), out);
+  if (whole_) {
+    EndWhole(out);
   } else if (!table_) {
     EndNode(out);
     cluster::SmallCollection rest(&stream_.rest, cluster::Type::kStream, {});

@@ -1,7 +1,7 @@
 // Dumps a large collection page by page. The pages come twice, in the order of their places: first
 // to be counted, and then to be written. Only a stream's groups, pending entries and producers are
 // kept in memory, since they stand before its entries here, and behind them in the dump.
-// A JSON document is kept whole, since its dump is one string.
+// A JSON document and chunks are kept whole, since their dumps are strings.
 #pragma once
 
 #include <array>
@@ -9,6 +9,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/record/cleared.h"
@@ -21,7 +22,9 @@ namespace cartwheel::server {
 
 class PagedDump {
  public:
-  PagedDump(const cluster::Container& root, const EncodingLimits& limits);
+  // `filter` is a plain Bloom filter of the root, or "". It unites with one in chunks.
+  PagedDump(const cluster::Container& root, const EncodingLimits& limits,
+            std::string_view filter = {});
 
   // Count and Append remove the items from `page` that the root hides.
   void Count(cluster::Container& page);
@@ -37,6 +40,7 @@ class PagedDump {
   void CountOfStream(const cluster::Item& item);
   void AppendOfStream(const cluster::Item& item, std::string& out);
   void EndNode(std::string& out);
+  void EndWhole(std::string& out);
 
   EncodingLimits limits_;
   cluster::Cleared cleared_;
@@ -46,7 +50,9 @@ class PagedDump {
   size_t shown_ = 0;  // the index of the type that commands show
   cluster::ExpireAt first_expiry_ = cluster::kNoExpiry;
   std::optional<TableDump> table_;
-  std::optional<cluster::ElementsChange> document_;
+  std::optional<cluster::ElementsChange> whole_;
+  std::string filter_;
+  bool has_anchor_ = false;
 
   struct OfStream {
     bool has_producers = false;

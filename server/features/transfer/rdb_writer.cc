@@ -51,10 +51,10 @@ void RdbWriter::AddRecord(const cluster::KeyRef& ref, int64_t time_ms) {
     value_ += static_cast<char>(RdbObject::kString);
     AppendRdbString(value->is_plain() ? value->bytes : text, value_);
     AddKey(ref, value->expire_at, value_);
-  } else if (value->type == cluster::Type::kBloom) {
+  } else if (value->type == cluster::Type::kBloom && !container_.paging) {
     AddPayload(ref, value->expire_at, EncodeRedisDump(*value, nullptr, options_.limits));
   } else if (container_.paging) {
-    large_ = Large{PagedDump(container_, options_.limits), value->expire_at};
+    large_ = Large{PagedDump(container_, options_.limits, value->bytes), value->expire_at};
   } else if (cluster::SmallCollection items(&container_, value->type, {}); items.size() > 0) {
     AddPayload(ref, value->expire_at, EncodeRedisDump(*value, &items, options_.limits));
   }

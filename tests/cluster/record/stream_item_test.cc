@@ -46,10 +46,13 @@ TEST(StreamItem, HasAPageWhoseStoreKeyHasOnlyCoarsePlacesUnlessItsRangeIsFine) {
   std::string root;
   EncodeStoreKey({3, "key"}, root);
   for (const PageRange range :
-       {PageRange::Coarse(5, 9), PageRange{ItemPlace(5, 1), ItemPlace(5, 2)}}) {
+       {PageRange::Coarse(5, 9), PageRange{ItemPlace(5, 1), ItemPlace(5, 3).previous()},
+        PageRange{ItemPlace(5, 1), ItemPlace(5, 1, 7)}}) {
     std::string page;
     EncodePageKey(root, range, page);
-    EXPECT_EQ(page.size(), root.size() + (range.is_coarse() ? 16 : 48));
+    EXPECT_EQ(page.size(), root.size() + (range.is_coarse()         ? 16
+                                          : range.needs_tiebreaks() ? 64
+                                                                    : 48));
     EXPECT_EQ(DecodeStoreKey(page)->page, range);
     EXPECT_EQ(DecodeStoreKey(page)->key, "key");
   }

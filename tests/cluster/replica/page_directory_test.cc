@@ -43,9 +43,9 @@ TEST(PageDirectory, FindsPagesGapsAndRanksAlsoAfterItWasStored) {
   for (int round = 0; round < 60; ++round) {
     for (int i = 0; i < 200; ++i) {
       const uint64_t first = 10 * random.Below(300);
-      const PageRange range = first < 2000
-                                  ? PageRange::Coarse(first, first + 9)
-                                  : PageRange{ItemPlace(2000, first), ItemPlace(2000, first + 9)};
+      const PageRange range =
+          first < 2000 ? PageRange::Coarse(first, first + 9)
+                       : PageRange{ItemPlace(2000, first), ItemPlace(2000, first + 10).previous()};
       if (round % 20 < 5) {
         directory.Set({.range = range,
                        .items = pages[range] = static_cast<uint32_t>(random.Below(3)),

@@ -40,7 +40,7 @@ TEST(MessageCodec, EveryMessageComesBackAsItWas) {
 }
 
 TEST(MessageCodec, PlacesWithFineBitsComeBack) {
-  for (const ItemPlace place : {ItemPlace(7, 1), kUnusedPlace, kLastPlace}) {
+  for (const ItemPlace place : {ItemPlace(7, 1), ItemPlace(0, 0, 1), kUnusedPlace, kLastPlace}) {
     const Message message = Read{.pages = PagesAsked{{}, {place}, {1, 2, 3, place}, true}};
     EXPECT_EQ(Decoded(Encoded(message)), message);
   }
