@@ -312,6 +312,16 @@ void ItemWriter::JoinIfSmall(LargeCollection& large, PageRange range, size_t byt
                (is_alone || IsAllReceived(page.context, received));
       }))
     return;
+  // Each join begins another interval of this actor. Without the gaps they do not add up.
+  pages_->LoadToChange(large, both, page_);
+  const ActorId self = records_->vnodes().Of(partition).actor;
+  const uint64_t highest = page_.container.context.Highest(self);
+  if (highest > 0 && (is_alone || received.BaseOf(self) >= highest)) {
+    Context all;
+    all.AppendInterval({self, 1, highest});
+    page_.container.context.Join(all);
+    pages_->Save(large, both, page_);
+  }
   touched_.push_back(both);
   has_joined_ = true;
 }

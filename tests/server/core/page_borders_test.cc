@@ -117,6 +117,22 @@ TEST_P(PageBorders, GoWhenMostItemsHaveGone) {
   EXPECT_EQ(Say("ZCARD k") + Say("ZRANK k m3980") + Say("ZSCORE k m20"), "200199\"20\"");
 }
 
+TEST_P(PageBorders, ThatComeAndGoLeaveNoTraceInTheContext) {
+  Say("ZADD k" + NumberedItems(0, 1000, /*with_numbers=*/true));
+  for (int first = 1000; first < 9000; first += 100) {
+    Say("ZADD k" + NumberedItems(first, first + 100, /*with_numbers=*/true));
+    for (int i = first - 1000; i < first - 900; i += 10) Say("ZREM k" + NumberedItems(i, i + 10));
+  }
+  for (const size_t owner : {0U, 1U, 2U}) {
+    cluster::PageStore& pages = At(owner).server().parts().replica.pages();
+    for (const auto& entry : PagesAt(At(owner))) {
+      cluster::StoredRecord page;
+      pages.Load(*pages.Find(cluster::KeyRef{0, "k"}), entry.range, page);
+      EXPECT_LE(page.container.context.intervals().size(), 3U);
+    }
+  }
+}
+
 TEST_P(PageBorders, ThatAnAbsentOwnerHasKeptLoseNoneOfItsWrites) {
   Say("SADD k" + NumberedItems(0, 2000));
   cluster_.Advance(kSecond);
