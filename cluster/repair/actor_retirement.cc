@@ -3,9 +3,32 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/record/retraction.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+// Adds the actors that the first tombstones of pages and roots name. A hinted page comes without
+// dots (docs/versions.md: R8), so a stand-in's actor may be known from nowhere else.
+void AddActorsOfTombstones(RecordStore& records, Partition partition, std::set<ActorId>& actors) {
+  constexpr size_t kMostLoaded = 16;
+  size_t loaded = 0;
+  StoredRecord record;
+  for (const std::string_view store_key : records.tombstones().Take(partition)) {
+    records.tombstones().Note(partition, store_key);
+    if (++loaded > kMostLoaded) continue;
+    record.store_key = store_key;
+    records.Load(record);
+    const bool is_paged = record.is_page() || record.container.paging;
+    if (record.state != StoredRecord::State::kSound || !is_paged) continue;
+    for (const Context::Interval& each : record.container.context.intervals()) {
+      if (each.actor != kRetractions) actors.insert(each.actor);
+    }
+  }
+}
+
+}  // namespace
 
 bool ActorRetirement::OnTime(int64_t now_us) {
   if (now_us < next_us_) return false;
@@ -56,8 +79,12 @@ ActorRetirement::Actors ActorRetirement::FindIn(Partition partition) const {
   const auto words = asks ? WordsOfOthers(partition) : std::nullopt;
   if (!words) return {};
   const Vnode& vnode = store_.vnodes().Of(partition);
+  std::set<ActorId> known(std::from_range, vnode.received.actors());
+  // To keep a round short, a quarter of the partitions have their turn, for two rounds in a row.
+  if ((next_us_ / options_.every_us / 2 + partition) % 4 == 0)
+    AddActorsOfTombstones(store_.records(), partition, known);
   Actors found;
-  for (const ActorId actor : vnode.received.actors()) {
+  for (const ActorId actor : known) {
     const bool is_present =
         actor == vnode.actor || std::ranges::any_of(*words, [actor](const OwnerWord* word) {
           return word->actor == actor;

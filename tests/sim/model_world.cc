@@ -126,7 +126,7 @@ constexpr std::string_view kAudit =
 const std::map<char, Patterns> kRaces = {
     {'S',
      {"APPEND K V", "DEL K", "EXPIRE K 100000", "PERSIST K", "SETNX K V", "GETSET K V",
-      "SETRANGE K 1 V"}},
+      "SETRANGE K 1 V", "SETBIT K 140000 1"}},
     {'C', {"INCR K", "INCRBY K 10", "DEL K", "GETDEL K"}},
     {'L', {"RPUSH K V", "LPUSH K V V", "LPOP K", "LTRIM K 1 -1", "DEL K"}},
     {'Z', {"ZADD K 1 M", "ZINCRBY K 3 M", "ZPOPMIN K", "ZREM K M", "DEL K"}},

@@ -398,7 +398,8 @@ class World {
   const WorldOptions options_;
   const cluster::Partition partition_ = cluster::PartitionOfKey(kRef.key);
   Random random_;
-  const size_t page_bytes_ = 8 + random_.Below(32);
+  const size_t page_bytes_ =
+      8 + random_.Below(random_.Percent(50) ? 32 : 128);  // larger ones get joined
   const uint64_t write_percent_ = 10 + random_.Below(20);
   const uint64_t whole_percent_ = random_.Below(12);
   const uint64_t loss_percent_ = random_.Below(30);

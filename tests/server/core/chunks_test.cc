@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "tests/random.h"
 #include "tests/server/cluster_tester.h"
 #include "tests/server/large_collections.h"
 #include "tests/server/one_line.h"
@@ -204,6 +205,51 @@ TEST_F(ChunksInACut, AnOwnerThatWasAwayGetsOnlyThePagesThatHaveChanged) {
   EXPECT_LT(cluster_.bytes_between_nodes - before, 200'000U);
   ExpectAtEachNode("BITCOUNT s", std::to_string(3 * 900'000 - 2));
 }
+
+class ChunksUnderCuts : public testing::TestWithParam<uint64_t> {};
+
+// No client writes a zero, so a string with one has lost a chunk.
+TEST_P(ChunksUnderCuts, NoStringIsTornAndNoFilterForgets) {
+  Random random(GetParam());
+  const size_t nodes = GetParam() % 2 == 0 ? 3 : 5;
+  ClusterTester cluster(nodes, {}, WithPagesOf(32));
+  const auto say = [&](size_t node, const std::string& line) {
+    return InOneLine(cluster.Ask(node, "client " + std::to_string(random.Below(1000)), line));
+  };
+  std::string added;
+  for (int step = 0; step < 120; ++step) {
+    if (random.Percent(12)) cluster.CutOff(random.Below(nodes));
+    if (random.Percent(12)) cluster.HealAll();
+    if (random.Percent(25)) cluster.Advance(kSecond);
+    const std::string key = random.Percent(70) ? "{t}a" : "{t}b";
+    const std::string bytes(1 + random.Below(6000), static_cast<char>('a' + step % 26));
+    const std::vector<std::string> writes = {
+        "APPEND " + key + ' ' + bytes,     "APPEND " + key + ' ' + bytes,
+        "SETRANGE " + key + " 0 " + bytes, "SETRANGE " + key + " 0 " + bytes,
+        "SET " + key + ' ' + bytes,        "DEL " + key,
+        "PEXPIRE " + key + " 2500",        "COPY {t}a {t}b REPLACE",
+        "COPY {t}b {t}a REPLACE"};
+    const size_t node = random.Below(nodes);
+    say(node, "DYN.QUORUM R 1 W 1 " + writes[random.Below(writes.size())]);
+    const std::string items = NumberedItems(10 * step, 10 * step + 10);
+    if (say(node, "DYN.QUORUM R 1 W 1 BF.INSERT f ERROR 1e-9 ITEMS" + items)[0] != '-')
+      added += items;
+    ASSERT_FALSE(say(random.Below(nodes), "DYN.QUORUM PR 2 GET " + key).contains('\0')) << step;
+  }
+  cluster.HealAll();
+  cluster.Advance(20 * kSecond);
+  for (size_t node = 0; node < nodes; ++node) {
+    EXPECT_FALSE(say(node, "DYN.QUORUM R 1 MGET {t}a {t}b").contains('\0')) << node;
+    EXPECT_FALSE(say(node, "DYN.QUORUM R 1 BF.MEXISTS f" + added).contains('0')) << node;
+  }
+  say(0, "DEL {t}a {t}b f");
+  // Tombstones that name a stand-in stay until its actor is closed, which takes several rounds.
+  cluster.Advance(400 * kSecond);
+  for (size_t node = 0; node < nodes; ++node)
+    EXPECT_TRUE(cluster.at(node).server().parts().replica.IsEmpty()) << node;
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, ChunksUnderCuts, testing::Values(0, 2, 4, 39, 45, 47));
 
 }  // namespace
 }  // namespace cartwheel::server::chunks_test
