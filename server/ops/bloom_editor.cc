@@ -74,15 +74,24 @@ bool BloomEditor::IsInAny(std::span<const cluster::BloomLayer> layers, BloomHash
   return false;
 }
 
-// Looks at the last layer.
+// Looks at the last layer. Of a plain filter it fetches all bytes first, so that the cache misses
+// overlap. A splice also hashes the 32 bytes around it (spliced_record.h), in up to two cache
+// lines.
 void BloomEditor::FindUnset(BloomHash hash, Bits& unset) const {
   const cluster::BloomLayer layer = layout_.layers.back();
   unset.resize(layer.hashes, boost::container::default_init);
   BloomProbes probes(hash, layer);
+  const std::string_view bytes = value_.bytes;
+  for (Bit& bit : unset) {
+    bit.number = probes.Next();
+    if (bit.number / 8 >= bytes.size()) continue;
+    __builtin_prefetch(&bytes[bit.number / 8 & ~uint64_t{31}]);
+    __builtin_prefetch(&bytes[std::min(bit.number / 8 | 31, bytes.size() - 1)]);
+  }
   // A branch on each bit would go the wrong way half of the time.
   size_t count = 0;
   for (uint64_t i = 0; i < layer.hashes; ++i) {
-    const uint64_t bit = probes.Next();
+    const uint64_t bit = unset[i].number;
     const uint8_t byte = ByteAt(bit / 8);
     unset[count] = {bit, byte};
     count += (byte >> bit % 8 & 1) != 0 ? 0 : 1;
