@@ -3,8 +3,7 @@
 //
 //   name    u32 number of the series, u24 index of the chunk; big-endian
 //   value   0, the bytes; or, if most are zeros: 1, u16 number of bytes, and for each one that is
-//   not
-//           zero its u16 offset and the byte
+//           not zero its u16 offset and the byte
 //
 // Only zeros follow the bytes of a chunk. All functions accept any items.
 #pragma once

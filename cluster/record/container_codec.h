@@ -24,8 +24,10 @@
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
 //           stored root
 //   format 8: as 4, for a root whose cleared dots have trims, or the stored root of a document or
-//   of chunks format 9: as 3, for the items of a JSON document format 10: as 3, for chunks
-//   (chunks.h) u32     stored form only: RecordChecksum of all that
+//           of chunks
+//   format 9: as 3, for the items of a JSON document
+//   format 10: as 3, for chunks (chunks.h)
+//   u32     stored form only: RecordChecksum of all that
 //
 // Format 7 is another stored form of a long string (spliced_record.h).
 //

@@ -437,7 +437,8 @@ void ItemWriter::RemoveSeen(LargeCollection& large, const Context& seen) {
     has_seen_all &= seen.Covers(dot) || large.drafts.Covers(dot);
     return !is_string && seen.Covers(dot);
   });
-  is_string&& has_seen_all ? RemoveAll(large) : pages_->Settle(large);
+  if (is_string && has_seen_all) return RemoveAll(large);
+  pages_->Settle(large);
 }
 
 void ItemWriter::RemoveShown(LargeCollection& large) {
