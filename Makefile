@@ -207,6 +207,7 @@ STEPS ?= 300
 # --tags: the same while tag rules change;
 # --exact: plain reads and writes, which are exact or counted as sloppy; --upgrade: beside the previous protocol;
 # --pipelines: the order of a connection, and blocks and reads over teams;
+# --restore: a fault at one step of a restore;
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)

@@ -14,13 +14,14 @@ set(UNIT_STARTS
   server/blocks/spanning/sp
   server/calls/coordinated server/calls/forwarder server/calls/k server/calls/re
   server/commands/d
-  server/features/backup/backup_w server/features/bu server/features/op server/features/s
+  server/features/backup/c server/features/backup/restore server/features/backup/s
+  server/features/bu server/features/job server/features/k server/features/op server/features/s
   server/features/tr server/features/transfer/k server/features/transfer/repl
   server/ops/json server/ops/k server/ops/so server/ops/stream
   server/shell/uv_p
   tests/server/core/j
   tests/server/ops/l
-  tests/sim/i tests/sim/n
+  tests/sim/i tests/sim/n tests/sim/res
   tests/storage/l)
 set(SOURCES_ALONE
   server/text/boost_json.cc

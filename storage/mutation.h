@@ -164,6 +164,9 @@ enum class Mutation : uint8_t {
   kBatchOvertakes,          // E9: a batch begins while calls are under way
   kReleasesApart,           // E9: the teams of one holder release in any order
   kPassesFlush,             // the intent of a flush holds no key
+  kSwitchesWithoutJob,      // a restore switches without a look at the record of its job
+  kErasesParcelsInUse,      // a parcel counts as left over while its job goes on
+  kEndsJobBeforeSweep,      // a restore gives its job up before the last key is in place
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -318,6 +321,9 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "batch-overtakes",
     "releases-apart",
     "passes-flush",
+    "switches-without-job",
+    "erases-parcels-in-use",
+    "ends-job-before-sweep",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

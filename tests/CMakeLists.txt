@@ -131,7 +131,7 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster
     io_threads.Moves operating.Copies operating.AddressSpace operating.AsStandalone operating.HotKeys
     regions.Members regions.Clients census.Cases cost.Log local_nodes.Machines backup.Alone backup.Cluster
-    json.Documents)
+    backup.Bucket json.Documents)
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)

@@ -47,7 +47,7 @@ rooms() {
   cat <<'ROOMS'
 cluster base record ring team wire replica members repair decision coordinator
 server text json script config tls stats ops table acl client execute peers calls invoke blocks core features commands watch shell
-server/features options key_news sentinel tags moment transfer backup oversight
+server/features options key_news sentinel tags moment job transfer backup oversight
 ROOMS
 }
 

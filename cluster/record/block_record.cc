@@ -61,14 +61,25 @@ std::optional<BlockRecordName> BlockRecordName::Decode(std::string_view name) {
                                 .scope = in.U64(),
                                 .block = in.U64(),
                                 .ref = {.database = in.U8(), .key = in.Rest()}};
-  const bool is_known = decoded.kind == Kind::kIntent || decoded.kind == Kind::kOutcome;
+  const bool is_known = decoded.kind >= Kind::kIntent && decoded.kind <= Kind::kParcel;
   if (!in.ok() || !is_known || decoded.ref.database >= kMaxDatabases) return std::nullopt;
   return decoded;
 }
 
+std::string JobName() {
+  const std::string key = '{' + TagIn(0) + '}';
+  return BlockRecordName{.kind = BlockRecordName::Kind::kJob, .ref = {0, key}}.Encode();
+}
+
+std::string ParcelName(uint64_t load, Partition partition, uint64_t number) {
+  const std::string key = '{' + TagIn(partition) + '}' + std::to_string(number);
+  return BlockRecordName{BlockRecordName::Kind::kParcel, kHomeScope, load, {0, key}}.Encode();
+}
+
 bool IsBookkeeping(std::string_view key) {
+  using enum BlockRecordName::Kind;
   const auto name = BlockRecordName::Decode(key);
-  return name && (name->kind == BlockRecordName::Kind::kOutcome || IsBlockRecord(name->ref.key));
+  return name && (name->kind == kOutcome || name->kind == kJob || IsBlockRecord(name->ref.key));
 }
 
 std::string PatternKey(Partition partition, std::string_view pattern) {

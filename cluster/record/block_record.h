@@ -1,7 +1,7 @@
 // The names of block records: the intents and outcomes of spanning blocks
-// (docs/spanning-blocks.md). Such a record is a string of database 0, so it is replicated, repaired
-// and moved like any other. No client can name it, and it is neither counted, listed, evicted nor
-// in the feed.
+// (docs/spanning-blocks.md), and the job and the parcels of a restore (docs/restores.md). Such a
+// record is a string of database 0, so it is replicated, repaired and moved like any other. No
+// client can name it, and it is neither counted, listed, evicted nor in the feed.
 //
 //   kBlockRecordPrefix, a hash tag in the key's partition, '}', u8 kind, u64 scope, u64 block,
 //   u8 database, the key
@@ -30,18 +30,23 @@ inline constexpr BlockScope kHomeScope = 0;
 BlockScope ScopeOfRegion(std::string_view region);
 
 struct BlockRecordName {
-  enum class Kind : uint8_t { kIntent = 1, kOutcome = 2 };
+  enum class Kind : uint8_t { kIntent = 1, kOutcome = 2, kJob = 3, kParcel = 4 };
 
   Kind kind = Kind::kIntent;
   BlockScope scope = kHomeScope;
-  uint64_t block = 0;
-  KeyRef ref;  // the key of an intent; for an outcome, a key of the team that keeps it
+  uint64_t block = 0;  // of a parcel: its load
+  KeyRef ref;          // the key of an intent; for an outcome, a key of the team that keeps it
 
   std::string Encode() const;
   // Returns nullopt if `name` is none of a block record. The result has a view into `name`.
   static std::optional<BlockRecordName> Decode(std::string_view name);
   bool operator==(const BlockRecordName&) const = default;
 };
+
+// A cluster has one job at most.
+std::string JobName();
+// The parcels of one load are numbered from 0 in each partition.
+std::string ParcelName(uint64_t load, Partition partition, uint64_t number);
 
 // Whether the key is a block record with no value of a client in it. Such a record is stored even
 // on a full disk, since a flush needs it in order to make room.

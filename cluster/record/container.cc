@@ -118,6 +118,11 @@ bool Container::HoldsPagedCollection() const {
          std::ranges::any_of(paging->pages, &Container::HoldsCollection, &Page::container);
 }
 
+bool Container::HoldsChunkedString() const {
+  return paging ? paging->type == Type::kChunkedString
+                : !elements.empty() && elements.front().type == Type::kChunkedString;
+}
+
 const Version* Container::Find(Dot dot) const {
   const auto at = std::lower_bound(versions.begin(), versions.end(), dot, DotBefore);
   return at == versions.end() || at->dot != dot ? nullptr : &*at;

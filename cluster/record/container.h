@@ -97,9 +97,11 @@ struct Container {
   // The number of the last decision that wrote or deleted the key's string, or 0 if there was none.
   DecisionNumber decision = 0;
 
-  // Whether a decision has written or deleted the key's string, and the key holds no collection. A
-  // plain write of such a key, such as SET, is made under a term too (Ordering::kLikeKey).
-  bool IsDecided() const { return decision != 0 && !HoldsCollection(); }
+  // Whether a decision has written or deleted the key's string, and the key holds no other
+  // collection than the chunks of a string. A plain write of such a key, such as SET, is made under
+  // a term too (Ordering::kLikeKey).
+  bool IsDecided() const { return decision != 0 && (!HoldsCollection() || HoldsChunkedString()); }
+  bool HoldsChunkedString() const;
 
   // Returns the live version with this dot, or nullptr if there is none.
   const Version* Find(Dot dot) const;

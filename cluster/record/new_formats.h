@@ -1,5 +1,5 @@
 // What release 0.4 would misread in a record. A store that has held any of it says so in its counts
-// (counts.h), and a file of a backup in its head. 0.4 then refuses to open them.
+// (counts.h). 0.4 then refuses to open it.
 #pragma once
 
 #include <string_view>

@@ -59,6 +59,7 @@ std::map<PageRange, ElementsChange> ByPage(const ElementsChange& change,
     if (last == parts.end() || !last->first.Has(place))
       last = parts.try_emplace(directory.At(place).range).first;
     last->second.type = change.type;
+    last->second.has_siblings = change.has_siblings;
     return last->second;
   };
   for (size_t i = 0; i < change.dropped.size(); ++i)
@@ -86,8 +87,10 @@ void ItemWriter::Change(StoredRecord& record, const ElementsChange& change, Hlc 
   const size_t minted_before = minted_.size();
   MakeElements(record.partition(), change, now);
   const bool retracts = retracts_at_ms_ && change.type == Type::kHash && !change.dropped.empty();
-  in_place_ =
-      change.replaces || retracts || !may_be_in_place_ ? std::nullopt : record.DigestForDelta();
+  in_place_ = change.replaces || change.has_siblings || retracts || !may_be_in_place_
+                  ? std::nullopt
+                  : record.DigestForDelta();
+  if (change.has_siblings) records_->Unpack(record);
   if (retracts) RetractFields(record, change);
   if (record.packed.empty() || !ChangePacked(record, change, is_read))
     ChangeUnpacked(record, change);
@@ -262,7 +265,7 @@ void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const Eleme
         !large.eras.Hides({self, page.container.context.Highest(self)});
   }
   Change(page, change, terms.now, terms.is_read);
-  if (terms.is_late || large.eras.hides_any()) NoteSiblings(page.container);
+  if (terms.is_late || large.eras.hides_any() || change.has_siblings) NoteSiblings(page.container);
   if (terms.is_late || large.hides_any() || pages_->IsSwept(large.store_key)) in_place_.reset();
   if (page.packed.count + page.container.element_counters.size() > 1 &&
       page.BytesOfItems() > pages_->page_bytes())

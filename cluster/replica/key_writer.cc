@@ -60,9 +60,11 @@ void KeyWriter::Make(const Change& change, const Before& before) {
     const Seen* const seen = options_.seen;
     const bool has_eras = is_cut_off || HasMarks(record_.container);
     if (has_eras) FollowEra(change, before);
+    const bool marks = decision() != 0 && MarkChunksAsDecided(change, before);
     const bool is_paged =
         record_.container.paging || (seen != nullptr && seen->in_pages && !is_alone());
     is_paged ? WritePaged(change, before.type) : WriteRecord(change, before.type);
+    if (marks) SendWhole();
     if (has_eras && record_.container.paging) {
       records_.Load(record_);
       if (record_.container.paging) pages_.FollowEras(pages_.Open(record_), record_.container);
@@ -113,6 +115,25 @@ void KeyWriter::FollowEra(const Change& change, const Before& before) {
   records_.LoadToChange(record_);
   wrote_root_ = true;
   if (container.paging) pages_.FollowEras(pages_.Open(record_), container);
+}
+
+// A string that a decision changes is a decided key, whatever its form. Only the first such change
+// of its chunks has to write the root. Returns whether this is that change.
+bool KeyWriter::MarkChunksAsDecided(const Change& change, const Before& before) {
+  const bool is_of_chunks = change.kind() == Change::Kind::kElements
+                                ? change.elements().type == Type::kChunkedString
+                                : before.type == Type::kChunkedString;
+  Container& container = record_.container;
+  if (!is_of_chunks || container.decision != 0) return false;
+  records_.Unpack(record_);
+  NoteDecision(container, decision());
+  NoteDeletion(container, Mint());
+  is_as_read_ = false;
+  if (!container.paging) return true;
+  records_.Save(record_, options_.now_ms);
+  records_.LoadToChange(record_);
+  wrote_root_ = true;
+  return true;
 }
 
 // Retracts (retraction.h) the values that Supersede is going to remove, so that a concurrent change
@@ -434,6 +455,14 @@ void KeyWriter::WriteDraft(const ElementsChange& items) {
 }
 
 // ---- the copy for other nodes
+
+// Replaces a delta, which has only the change of the items. Call this after the record is saved.
+void KeyWriter::SendWhole() {
+  effect_.delta.clear();
+  if (!std::exchange(effect_.is_in_place, false)) return;
+  records_.Load(record_);
+  EncodeToMessage(record_.container, effect_.copy);
+}
 
 // Drops expired versions, and encodes the record for other nodes. Call this before saving the
 // record, because the versions' bytes may point into the engine's memory, which a save changes.

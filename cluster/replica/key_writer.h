@@ -29,6 +29,7 @@ class KeyWriter {
 
  private:
   void FollowEra(const Change& change, const Before& before);
+  bool MarkChunksAsDecided(const Change& change, const Before& before);
   void RetractAll(const Seen* seen, bool vanishes = false);
   void WriteRecord(const Change& change, std::optional<Type> shown);
   bool SplicesInPlace(const Change& change, const Before& before);
@@ -43,6 +44,7 @@ class KeyWriter {
   void WritePaged(const Change& change, std::optional<Type> shown);
   void WriteDraft(const ElementsChange& items);
   bool SendsInPlace(const ElementsChange& change);
+  void SendWhole();
   void Copy();
   void CopyPaged(const ElementsChange* change);
   void MakeDelta(Container copy, const ElementsChange& change);

@@ -266,6 +266,8 @@ DecisionNumber Replica::TokenFor(const KeyRef& ref, Decision decision, int64_t n
 const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out) {
   if (promises_->promised(partition) == kNoTerm || !is_in_home_) return nullptr;
   LoadPacked(ref, out.record);
+  if (out.packed() != nullptr && out.packed()->type() == Type::kChunkedString)
+    records_->Unpack(out.record);
   return out.packed() == nullptr && out.container().IsDecided() ? &out.container() : nullptr;
 }
 

@@ -133,6 +133,10 @@ std::string BlockSession::WhyNotCall(const Command* command, Args args, bool has
   }
   if (command->HasFlag(kWrite) && !parts_.member.WhyNoWrites().empty())
     return std::string(parts_.member.WhyNoWrites());
+  if (!parts_.config.backup.empty() &&
+      (command->walk == WalkKind::kFlushAll || command->walk == WalkKind::kFlushDb))
+    return "ERR a script cannot flush while backups are on, since they would lack the moment "
+           "before it. Send the flush by itself, or in a transaction";
   // A script that has written something is not stopped halfway.
   if ((command->flags & kDenyOom) != 0 && !allows_oom_ && !has_written) {
     if (const std::string_view error = WhyNoRoom(*command, args); !error.empty()) {

@@ -113,8 +113,9 @@ void LocalCalls::Block(Session& session, Now now) {
 }
 
 // Serving one client can change another key that clients wait for, as BLMOVE does. That key joins
-// changed_keys(), so the same loop handles it too.
+// changed_keys(), so the same loop handles it too. None is served while a restore replaces keys.
 void LocalCalls::ServeBlocked(Now now) {
+  if (replica_.block_records().has_intents() && replica_.block_records().flushing().any()) return;
   while (const auto key = clients_.changed_keys().Take()) {
     const cluster::KeyRef ref{key->first, key->second};
     // Skips a key while a sliced write holds it. The last slice reports the key as changed again.

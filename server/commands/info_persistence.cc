@@ -140,24 +140,27 @@ void AddImportInfo(const Parts& parts, InfoText& text) {
 }
 
 void AddBackupInfo(const Parts& parts, Now now, InfoText& text) {
+  const Progress* const restore = parts.backups.tasks.restore_progress();
+  if (parts.config.backup.empty() && restore == nullptr) return;
+  text.Section("Backup");
+  if (restore != nullptr) {
+    text.Add("restore_step", restore->what());
+    text.Add("restore_percent", 100 * restore->share(), 1);
+    text.Add("restore_seconds_left", restore->SecondsLeft().value_or(-1));
+  }
   if (parts.config.backup.empty()) return;
   const BackupStatus& status = parts.backups.office.status();
+  const std::string error = parts.backups.office.Error();
   const auto writer = WriterOfBackups(parts.member);
-  text.Section("Backup");
   text.Add("backup_age_seconds", parts.backups.office.AgeSeconds(now));
   text.Add("backup_last_time", status.covered_ms / 1000);
   text.Add("backup_last_full_time", status.full_ms / 1000);
   text.Add("backup_writer", writer ? parts.member.AddressOf(*writer) : "");
   text.Add("backup_waiting_bytes", status.waiting_bytes);
-  text.Add("backup_failing", status.error.empty() ? 0 : 1);
-  text.Add("backup_error", status.error);
+  text.Add("backup_failing", error.empty() ? 0 : 1);
+  text.Add("backup_error", error);
   if (const Progress* const progress = parts.backups.office.progress())
     text.Add("backup_percent", 100 * progress->share(), 1);
-  if (const Progress* const progress = parts.backups.tasks.restore_progress()) {
-    text.Add("restore_step", progress->what());
-    text.Add("restore_percent", 100 * progress->share(), 1);
-    text.Add("restore_seconds_left", progress->SecondsLeft().value_or(-1));
-  }
 }
 
 }  // namespace cartwheel::server

@@ -16,7 +16,7 @@ void AddPersistenceInfo(const Parts& parts, Now now, InfoText& text);
 // The section Import; nothing before the first import.
 void AddImportInfo(const Parts& parts, InfoText& text);
 
-// The section Backup; nothing without the option `backup`.
+// The section Backup; nothing without the option `backup`, unless a restore runs.
 void AddBackupInfo(const Parts& parts, Now now, InfoText& text);
 
 }  // namespace cartwheel::server

@@ -18,8 +18,10 @@ void WalkKeyspace(CommandContext& context, Calls& calls, Backups& backups) {
   auto request = ParseKeyspaceRequest(context.command, context.args);
   if (!request) return context.reply.Error(request.error());
   if (request->Flushes()) {
+    if (const std::string why = backups.flushes.WhyNot(context.session); !why.empty())
+      return context.reply.Error(why);
     LogOperatorsCommand(context);
-    backups.flushes.NoteFlush(context.session, context.now);
+    backups.office.NoteFlush();
   }
   calls.Walk(context.session, context.command, *std::move(request), context.now);
 }

@@ -20,7 +20,8 @@ struct ServerOptions {
   int64_t pid = 0;
   bool has_manager = false;  // systemd, which started this process and is told when it is ready
   int io_threads = 1;        // with the main thread: the option, or the default for this machine
-  uint64_t seed = 0;         // of everything random: RANDOMKEY, cursors of choice
+  bool has_helper_threads = true;  // else the files of backups are handled within the turn
+  uint64_t seed = 0;               // of everything random: RANDOMKEY, cursors of choice
   // Nothing: a node without peers.
   std::optional<ClusterOptions> cluster;
   // Besides, of one whose members come and go.

@@ -2,6 +2,7 @@
 
 #include "server/blocks/spanning/spanning_blocks.h"
 #include "server/features/backup/backups.h"
+#include "server/features/job/jobs.h"
 #include "server/features/key_news/key_news.h"
 #include "server/features/moment/moments.h"
 #include "server/features/options/option_changes.h"
@@ -37,12 +38,14 @@ class AllFeatures final : public Features {
         key_news_(core.config, core.member, core.clients, core.subscribers, core.replica.feed()),
         sentinel_(core.config, core.member, core.clients),
         tags_(NewTagWork(core)),
-        moments_(core.member, core.replica, core.cluster_calls, core.blocks, core.options.seed),
-        transfers_(server, core, moments_.post(), key_news_),
+        moments_(core.member, core.replica, core.cluster_calls, core.blocks,
+                 core.telemetry.statistics(), core.options.seed),
+        jobs_(core, moments_.post(), now),
+        transfers_(server, core, moments_.post(), jobs_, key_news_),
         saves_(core.config, core.replica.engine(), core.member, core.clients,
                core.telemetry.statistics(), core.lifecycle, transfers_.exporter, now),
-        backups_({core.config, core.member, core.replica.engine(), moments_, core.clients,
-                  core.blocks, core.access, transfers_},
+        backups_({core.config, core.member, core.replica, moments_, jobs_, core.clients,
+                  core.blocks, core.access, transfers_, core.options.has_helper_threads},
                  core.options.seed, now),
         oversight_{.agreement = agreement_,
                    .sentinel = sentinel_,
@@ -67,7 +70,7 @@ class AllFeatures final : public Features {
       turn.Claim<cluster::AskBatch, cluster::TellBatch, cluster::ProposeRules>(*tags_);
     }
 
-    turn.Add(moments_, transfers_, transfers_.replicas, saves_, backups_);
+    turn.Add(moments_, jobs_, transfers_, transfers_.replicas, saves_, backups_);
     if (!core.config.backup.empty()) turn.Add(backups_.flushes);
     turn.Claim<cluster::MomentTalk>(moments_);
     turn.Claim<cluster::KeysChanged>(transfers_.replicas);
@@ -90,6 +93,7 @@ class AllFeatures final : public Features {
   Sentinel sentinel_;
   std::unique_ptr<TagWork> tags_;
   Moments moments_;
+  Jobs jobs_;
   Transfers transfers_;
   Saves saves_;
   Backups backups_;

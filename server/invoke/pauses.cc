@@ -1,6 +1,7 @@
 #include "server/invoke/pauses.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace cartwheel::server {
 
@@ -9,7 +10,7 @@ bool Pauses::Postpones(const Session& session, const Command& command, bool only
   const auto has = [&](uint32_t flags) { return session.HasFlagOf(command, flags); };
   if (has(kWrite) && engine_.WritesMustWait()) return true;
   if (member_.awaits_peers() && has(kWrite | kReadOnly)) return true;
-  if (access_.AwaitsUsers() && !session.must_authenticate() &&
+  if ((is_switching_ || access_.AwaitsUsers()) && !session.must_authenticate() &&
       (has(kWrite | kReadOnly | kMayReplicate) || (command.acl & kAclScripting) != 0))
     return true;
   // Redis treats a MONITOR client as a replica, so CLIENT PAUSE does not apply to it.
@@ -28,6 +29,10 @@ void Pauses::Unpause(Now now) {
   clients_.WakeAt(now.monotonic_us);
 }
 
+void Pauses::SetSwitching(bool is_switching) {
+  if (std::exchange(is_switching_, is_switching) && !is_switching) clients_.WakeAt(0);
+}
+
 void Pauses::Stall(int64_t until_us) {
   stalled_until_us_ = std::max(stalled_until_us_, until_us);
 }
@@ -37,12 +42,12 @@ void Pauses::Tick(Now now) {
     stalled_until_us_ = 0;
     clients_.WakeAt(now.monotonic_us);
   }
-  if (is_paused() && now.monotonic_us >= paused_until_us_) Unpause(now);
+  if (mode_ != Mode::kNone && now.monotonic_us >= paused_until_us_) Unpause(now);
 }
 
 int64_t Pauses::NextDeadline() const {
   if (is_stalled()) return stalled_until_us_;
-  return is_paused() ? paused_until_us_ : INT64_MAX;
+  return mode_ != Mode::kNone ? paused_until_us_ : INT64_MAX;
 }
 
 }  // namespace cartwheel::server

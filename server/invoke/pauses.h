@@ -1,5 +1,6 @@
 // Says which requests have to wait for the server as a whole: for the end of CLIENT PAUSE or DEBUG
-// SLEEP, for a disk that is behind, or for the peers of a node that has just started.
+// SLEEP, for a disk that is behind, for the peers of a node that has just started, or for the
+// switch of a restore on a node without peers.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +33,9 @@ class Pauses final : public TurnPart {
   // CLIENT PAUSE. It never shortens or weakens a pause that is already in force.
   void Pause(Mode mode, int64_t until_us);
   void Unpause(Now now);
-  bool is_paused() const { return mode_ != Mode::kNone; }
+  bool is_paused() const { return mode_ != Mode::kNone || is_switching_; }
+  // While a restore replaces keys, no command on keys runs.
+  void SetSwitching(bool is_switching);
 
   // DEBUG SLEEP: no request of any client runs before `until_us`.
   void Stall(int64_t until_us);
@@ -49,6 +52,7 @@ class Pauses final : public TurnPart {
   const Lifecycle& lifecycle_;
   Clients& clients_;
   Mode mode_ = Mode::kNone;
+  bool is_switching_ = false;
   int64_t paused_until_us_ = 0;
   int64_t stalled_until_us_ = 0;
 };

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <concepts>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <utility>
@@ -45,6 +47,23 @@ void TakeTalk(T& value, cluster::ByteReader& in) {
   } else {
     std::apply([&](auto&... fields) { (TakeTalk(fields, in), ...); }, TalkFields(value));
   }
+}
+
+template <typename T>
+std::string EncodeFields(T value) {
+  std::string bytes;
+  cluster::ByteWriter out(bytes);
+  PutTalk(value, out);
+  return bytes;
+}
+
+// Returns nullopt if the bytes are ill-formed. Further ones may follow the fields.
+template <typename T>
+std::optional<T> DecodeFields(std::string_view bytes) {
+  T value;
+  cluster::ByteReader in(bytes);
+  TakeTalk(value, in);
+  return in.ok() ? std::optional(std::move(value)) : std::nullopt;
 }
 
 }  // namespace cartwheel::server

@@ -17,6 +17,8 @@ struct Counterpart {
 };
 
 inline constexpr Counterpart kCounterparts[] = {
+    {"dyn.backup|cancel", "flushall", kKeyUpdate},
+    {"dyn.backup|commit", "flushall", kKeyUpdate},
     {"dyn.backup|list", "lastsave"},
     {"dyn.backup|now", "bgsave"},
     {"dyn.backup|restore", "flushall", kKeyUpdate},

@@ -224,6 +224,8 @@ void DynImportCheck(CommandContext& context, const Config& config, const Member&
                     Transfers& transfers);
 void DynImportCompare(CommandContext& context, const Config& config, const Member& member,
                       Transfers& transfers);
+void DynBackupCancel(CommandContext& context, Backups& backups);
+void DynBackupCommit(CommandContext& context, Backups& backups);
 void DynBackupList(CommandContext& context, Backups& backups);
 void DynBackupNow(CommandContext& context, Backups& backups);
 void DynBackupRestore(CommandContext& context, Backups& backups);

@@ -16,9 +16,10 @@ std::unexpected<std::string> Errno() {
   return std::unexpected(std::string(std::strerror(errno)));
 }
 
-mode_t ModeOf(const std::string& path) {
+// Returns false if that fails. A new file has the mode that the umask has left it.
+bool KeepModeOf(const std::string& path, int fd) {
   struct stat status{};
-  return stat(path.c_str(), &status) == 0 ? status.st_mode & 0777 : 0644;
+  return stat(path.c_str(), &status) != 0 || fchmod(fd, status.st_mode & 0777) == 0;
 }
 
 }  // namespace
@@ -27,7 +28,7 @@ std::expected<std::string, std::string> ReadFile(const std::string& path) {
   const storage::UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.valid()) return Errno();
   std::string text;
-  char buffer[4096];
+  char buffer[65536];
   ssize_t got = 0;
   while ((got = read(file.get(), buffer, sizeof(buffer))) != 0) {
     if (got < 0 && errno == EINTR) continue;
@@ -38,10 +39,11 @@ std::expected<std::string, std::string> ReadFile(const std::string& path) {
 }
 
 std::expected<void, std::string> ReplaceFile(const std::string& path, std::string_view text) {
-  std::string temporary = path + ".XXXXXX";
-  const storage::UniqueFd file(mkostemp(temporary.data(), O_CLOEXEC));
+  const std::string temporary = path + ".new-" + std::to_string(arc4random());
+  const storage::UniqueFd file(
+      open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0660));
   if (!file.valid()) return Errno();
-  const bool written = WriteAll(file.get(), text) && fchmod(file.get(), ModeOf(path)) == 0 &&
+  const bool written = KeepModeOf(path, file.get()) && WriteAll(file.get(), text) &&
                        fsync(file.get()) == 0 && rename(temporary.c_str(), path.c_str()) == 0;
   if (!written) {
     const auto error = Errno();

@@ -5,6 +5,7 @@ WEED names the program of SeaweedFS. It runs in a network namespace, on the port
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -159,8 +160,9 @@ class Bucket(Directory):
 
     def test_damage_wrong_credentials_and_a_server_that_hangs(self):
         [node] = start(self.lab, 1, "--backup", self.location)
-        self.assertEqual(self.curl("PUT", "/a%20b/full/0-[1-1100]", "-d", "more than one listing").returncode, 0)
         await_backup(node)
+        folder = "/a%20b/" + restore(node, "LATEST").split("history is ")[1][:16] + "/full/"
+        self.assertEqual(self.curl("PUT", folder + "0-[1-1100]", "-d", "more than one listing").returncode, 0)
         self.server.send_signal(signal.SIGSTOP)
         while not node.info("backup_failing"):
             node("SET", f"key:{random.randrange(50)}", os.urandom(1_000_000))
@@ -169,8 +171,9 @@ class Bucket(Directory):
         self.server.send_signal(signal.SIGCONT)
         await_backup(node)
         node("DYN.BACKUP", "NOW")
-        name = node("DYN.BACKUP", "LIST")[-2].split()[0].translate(None, b"-:.").decode() + ".2"
-        path = "/a%20b/full/" + name
+        prefix = folder[1:].replace("/", "%2F")
+        name = re.findall(r"/(\d+\.2)<", self.curl("GET", f"?list-type=2&prefix={prefix}01").stdout.decode())[-1]
+        path = folder + name
         flipped = bytearray(self.curl("GET", path).stdout)
         flipped[1000] ^= 1
         for method, fault in ("PUT", "has a wrong checksum"), ("DELETE", "is missing"):

@@ -50,6 +50,7 @@ class ServerTester {
              .run_id = std::string(40, 'a'),
              .executable = "/usr/bin/cartwheel-server",
              .pid = 4711,
+             .has_helper_threads = false,
              .seed = cluster ? static_cast<uint64_t>(cluster->self) : 1,
              .cluster = cluster,  // the store takes from it too
              .members = std::move(members),

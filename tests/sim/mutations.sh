@@ -62,6 +62,8 @@ look_in_seeds() {  # a mutation, and the options
     passes-nothing-on | owes-regions-nothing | forgets-before-regions | decides-outside-home) runs=('--regions --seeds 500') ;;
     *-past-horizon | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
     answers-dirty-reads | freezes-unsettled) runs=('--spanning --nodes 5 --seeds 200') ;;
+    switches-without-job | erases-parcels-in-use) runs=('--restore --nodes 3 --seeds 300') ;;
+    ends-job-before-sweep) runs=('--restore --nodes 1 --seeds 1000' '--restore --nodes 3 --seeds 500') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;
     creates-alone | serves-alone | leaves-copies-missing | stays-halted) runs=('--birth --seeds 400') ;;

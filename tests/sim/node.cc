@@ -82,6 +82,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                                 .run_id = std::string(40, 'a'),
                                 .executable = "cartwheel-server",
                                 .pid = 1,
+                                .has_helper_threads = false,
                                 .seed = random_.Next(),
                                 .cluster = std::move(members),
                                 .members = std::move(membership_options),

@@ -20,6 +20,7 @@ WORLDS = [
     "--spanning", "--spanning --nodes 7", "--tags", "--tags --nodes 7",
     "--exact", "--exact --nodes 3", "--exact --nodes 7", "--exact --moves", "--upgrade", "--upgrade --order",
     "--pipelines", "--pipelines --nodes 3", "--pipelines --nodes 7", "--pipelines --moves",
+    "--restore", "--restore --nodes 1", "--restore --nodes 3",
 ]
 TURN_SECONDS = 3
 

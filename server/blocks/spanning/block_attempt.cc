@@ -109,7 +109,7 @@ Task<Reply> BlockAttempt::Walk(KeyspaceRequest request, cluster::Database databa
 
 // The patterns stop other writes until the commit. From then on the intents on the flush keys do,
 // which move with their partitions.
-Task<bool> BlockAttempt::Flush(cluster::DatabaseSet databases) {
+Task<bool> BlockAttempt::Flush(cluster::DatabaseSet databases, Refill refill) {
   storage::Check(databases.any(), "a flush names its databases");
   co_await HoldPattern(databases, "*");
   if (failure_) co_return false;
@@ -121,8 +121,10 @@ Task<bool> BlockAttempt::Flush(cluster::DatabaseSet databases) {
     is_new ? void(at->second = Action::On(ref, Action::Kind::kFlush))
            : at->second.keys.push_back(ref);
   }
+  const std::string sweep = EncodeSweep({.refill = refill});
   std::vector<Action> actions;
   for (auto& [part, action] : by_part) {
+    if (!refill.is_of_flush()) action.words.emplace_back(sweep);
     // A team that has formed meanwhile has no pattern.
     if (parts_[part].keys.empty()) Fail(ErrorReply(kHoldsLost));
     actions.push_back(std::move(action));

@@ -31,8 +31,9 @@ class BlockAttempt {
   // Runs KEYS, SCAN or the like. It shows the block's own changes. Other
   // writes of keys that match its pattern wait from then on.
   Task<Reply> Walk(KeyspaceRequest request, cluster::Database database, resp::Protocol protocol);
-  // Deletes all keys of the databases. All commands on them wait until the last key is gone.
-  Task<bool> Flush(cluster::DatabaseSet databases);
+  // Deletes all keys of the databases, or does to them what `refill` says. All commands on them
+  // wait until that is done.
+  Task<bool> Flush(cluster::DatabaseSet databases, Refill refill = {});
 
   // Makes the attempt fail, unless it has failed before.
   void Fail(Reply error);

@@ -62,6 +62,11 @@ Reply Branch::Run(const Action& action) {
     case kExport:
     case kExportSiblings: return Export(ref, action.kind == kExportSiblings);
     case kFlush:
+      if (action.words.size() > 1) {
+        const auto sweep = DecodeSweep(action.words[1]);
+        if (!sweep) view_.Spoil(std::string(kNotForwardable));
+        refill_ = sweep.value_or(Sweep()).refill;
+      }
       for (const StoredKey& key : keys_) DeleteIn(cluster::FlushedBy(ref.key), RefOf(key));
       flushed_ |= cluster::FlushedBy(ref.key);
       return OkReply();
@@ -149,6 +154,7 @@ Branch::KeyIntents Branch::IntentsOfFlush(std::string_view outcome) const {
     if (cluster::FlushedBy(key.second).none()) continue;
     Sweep& sweep = sweeps[cluster::PartitionOfKey(key.second)];
     std::ranges::sort(sweep.spared);
+    sweep.refill = refill_;
     intents.emplace_back(
         RefOf(key),
         EncodeIntent({.outcome = outcome, .at_ms = began_.unix_ms, .changes = EncodeSweep(sweep)}));

@@ -59,6 +59,7 @@ class Branch {
   cluster::Time began_;
   std::vector<StoredKey> keys_;
   cluster::DatabaseSet flushed_;
+  Refill refill_;
   KeyView view_{replica_};
   cluster::Loaded loaded_;  // scratch, reused
 };

@@ -1,7 +1,6 @@
 #include "server/blocks/spanning/branches.h"
 
 #include <algorithm>
-#include <forward_list>
 #include <utility>
 #include <vector>
 
@@ -33,41 +32,20 @@ void SplitOffExpiry(std::vector<Change>& changes) {
   if (expire_at != cluster::kNoExpiry) changes.push_back(Change::Expire(expire_at));
 }
 
+// Adds the records of the intents, and returns the bytes of their values.
+size_t AddIntents(const StepHead& head, Branch::KeyIntents intents, StepWrites& writes) {
+  size_t bytes = 0;
+  for (auto& [ref, intent] : intents) {
+    const cluster::BlockRecordName name{
+        .scope = head.scope, .block = head.branch.block, .ref = ref};
+    bytes += intent.size();
+    writes.Add({0, writes.Keep(name.Encode())},
+               Change::PutOwned(std::move(intent), cluster::kNoExpiry));
+  }
+  return bytes;
+}
+
 }  // namespace
-
-// The changes of one step, with the bytes that they point to.
-class Branches::Writes {
- public:
-  explicit Writes(std::vector<KeyView::Changed> first = {}) : all_(std::move(first)) {}
-
-  std::string_view Keep(std::string bytes) { return bytes_.emplace_front(std::move(bytes)); }
-  void Add(const cluster::KeyRef& ref, std::vector<Change> changes, const cluster::Seen* seen) {
-    if (changes.empty()) return;
-    all_.push_back({ref, changes_.emplace_front(std::move(changes)),
-                    seen == nullptr ? nullptr : &seen_.emplace_front(*seen)});
-  }
-  void Add(const cluster::KeyRef& ref, Change change) {
-    all_.push_back({ref, std::span(&changes_.emplace_front().emplace_back(std::move(change)), 1)});
-  }
-  // Adds the records of the intents, and returns the bytes of their values.
-  size_t Add(const StepHead& head, Branch::KeyIntents intents) {
-    size_t bytes = 0;
-    for (auto& [ref, intent] : intents) {
-      const cluster::BlockRecordName name{
-          .scope = head.scope, .block = head.branch.block, .ref = ref};
-      bytes += intent.size();
-      Add({0, Keep(name.Encode())}, Change::PutOwned(std::move(intent), cluster::kNoExpiry));
-    }
-    return bytes;
-  }
-  std::span<const KeyView::Changed> all() const { return all_; }
-
- private:
-  std::vector<KeyView::Changed> all_;
-  std::forward_list<std::string> bytes_;
-  std::forward_list<std::vector<Change>> changes_;
-  std::forward_list<cluster::Seen> seen_;
-};
 
 void Branches::Run(const Step& step, cluster::Time now) {
   DropBroken();
@@ -236,10 +214,10 @@ void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
   open.is_prepared = true;
   Branch& branch = *open.branch;
   const std::vector<StoredKey> unchanged = branch.UnchangedKeys();
-  Writes writes;
+  StepWrites writes;
   if (IsPlanted(Mutation::kNoIntentForReadKey) && !branch.has_changes()) {
     Drop(step.step->branch);
-  } else if (writes.Add(*step.step, branch.Intents(step.args.back(), step.step->ordering)) >
+  } else if (AddIntents(*step.step, branch.Intents(step.args.back(), step.step->ordering), writes) >
              kMostBranchBytes) {
     return coordinator_.AnswerBlock(step.id, ErrorReply(kBranchTooLarge));
   }
@@ -248,10 +226,10 @@ void Branches::Prepare(const Step& step, Open& open, cluster::Time now) {
 
 // A flush takes many steps, so it has intents at the anchor too.
 void Branches::Commit(const Step& step, Branch& branch, cluster::Time now) {
-  Writes writes(branch.view().changes());
+  StepWrites writes(branch.view().changes());
   if (const std::string_view outcome = step.args.back(); !outcome.empty())
     writes.Add(step.keys[0], Change::Put(outcome, cluster::kNoExpiry));
-  writes.Add(*step.step, branch.IntentsOfFlush(step.keys[0].key));
+  AddIntents(*step.step, branch.IntentsOfFlush(step.keys[0].key), writes);
   now.unix_ms = branch.began_ms();
   coordinator_.EndBlock(step.id, OkReply(), writes.all(), std::move(branch.view().notices()),
                         branch.UnchangedKeys(), now);
@@ -260,7 +238,7 @@ void Branches::Commit(const Step& step, Branch& branch, cluster::Time now) {
 // An intent that is gone has been applied before. Without the branch, sloppy writes may have come
 // between, and the changes replace only what the block has seen.
 void Branches::Apply(const Step& step, const Open* open, cluster::Time now) {
-  Writes writes;
+  StepWrites writes;
   for (size_t i = 0; i + 1 < step.keys.size(); i += 2) {
     const auto stored = replica_.Read(step.keys[i], now.unix_ms);
     if (stored && !*stored) continue;
@@ -278,44 +256,34 @@ void Branches::Apply(const Step& step, const Open* open, cluster::Time now) {
                         now);
 }
 
-// Each intent goes with the last of its keys, or stores how far it has got. So a step may be
-// repeated, and one that comes too late deletes nothing.
 void Branches::SweepSome(const Step& step, cluster::Time now) {
-  Writes writes;
-  SweptKeys swept(replica_);
+  const auto is_full = [this](const cluster::Member& member) {
+    return node_.peers().status().IsFull(member.node);
+  };
+  SweepStep sweep(replica_, now.unix_ms, std::ranges::none_of(node_.ring().members(), is_full));
   size_t ended = 0;
   for (; ended < step.step->databases.size(); ++ended) {
     const cluster::KeyRef& record = step.keys[ended];
-    const auto stored = replica_.Read(record, now.unix_ms);
-    if (stored && !*stored) continue;
-    const auto name = cluster::BlockRecordName::Decode(record.key);
-    auto intent = stored ? DecodeIntent(writes.Keep(std::string((*stored)->bytes))) : std::nullopt;
-    auto sweep = intent ? DecodeSweep(intent->changes) : std::nullopt;
-    if (!sweep || !name || cluster::FlushedBy(name->ref.key).none())
-      return coordinator_.AnswerBlock(step.id, ErrorReply(kDamagedBlockRecord));
+    if (const auto stored = replica_.Read(record, now.unix_ms); stored && !*stored) continue;
     if (!HasAllKeys(step, cluster::PartitionOfKey(record.key)))
       return coordinator_.AnswerBlock(step.id, ErrorReply(kNoDecider));
-    if (!swept.Add(name->ref.key, *sweep)) {
-      intent->changes = writes.Keep(EncodeSweep(*sweep));
-      writes.Add(record, Change::PutOwned(EncodeIntent(*intent), cluster::kNoExpiry));
-      break;
-    }
-    writes.Add(record, Change::Delete());
+    const SweepStep::Progress progress = sweep.Add(record.key);
+    if (progress == SweepStep::Progress::kDamaged || !sweep.damaged_parcels().empty())
+      return coordinator_.AnswerBlock(step.id, ErrorReply(kDamagedBlockRecord));
+    if (progress == SweepStep::Progress::kGoesOn) break;
   }
   // The deletion of a damaged record would not cover what the other owners have.
-  std::vector<StoredKey> to_read;
-  for (const StoredKey& key : swept.keys()) {
-    if (replica_.IsDamaged(RefOf(key)) && std::ranges::count(step.keys, RefOf(key)) == 0)
-      to_read.push_back(key);
-    writes.Add(RefOf(key), Change::Delete());
-  }
+  std::vector<StoredKey> to_read = sweep.DamagedKeys();
+  std::erase_if(to_read, [&step](const StoredKey& key) {
+    return std::ranges::contains(step.keys, RefOf(key));
+  });
   if (!to_read.empty()) return coordinator_.AddKeys(step.id, to_read, now);
-  coordinator_.EndBlock(step.id, IntegerReply(static_cast<int64_t>(ended)), writes.all(), {}, {},
+  coordinator_.EndBlock(step.id, IntegerReply(static_cast<int64_t>(ended)), sweep.Finish(), {}, {},
                         now);
 }
 
 void Branches::Erase(const Step& step, cluster::Time now) {
-  Writes writes;
+  StepWrites writes;
   for (const cluster::KeyRef& ref : step.keys) {
     if (replica_.block_records().all().contains(ref.key)) writes.Add(ref, Change::Delete());
   }

@@ -42,7 +42,6 @@ class Branches {
     uint32_t idle_beats = 0;
     int64_t idle_since_us = INT64_MAX;  // the first beat after its last step
   };
-  class Writes;
 
   Open* Find(const Step& step);
   bool MayEnd(const Step& step, Open& open);

@@ -43,6 +43,10 @@ void OutcomeFields(auto& io, auto& keys) {
 void SweepFields(auto& io, auto& sweep) {
   io.DatabaseNumber(sweep.database).Varint(sweep.from).Require(sweep.from < cluster::kEndPlace);
   OutcomeFields(io, sweep.spared);
+  auto& refill = sweep.refill;
+  if (!io.Continues(!refill.is_of_flush())) return;
+  io.Varint(refill.load).Bytes(refill.pattern).Varint(refill.parcel);
+  io.Bits(refill.keeps_present, refill.has_deleted, refill.skips_key);
 }
 
 template <typename Value>
@@ -103,6 +107,22 @@ std::optional<Sweep> DecodeSweep(std::string_view bytes) {
   cluster::MessageReader in(bytes);
   SweepFields(in, sweep);
   return IfWhole(in, sweep);
+}
+
+void AppendKeySlice(const KeySlice& slice, std::string& bytes) {
+  cluster::ByteWriter(bytes)
+      .U8(slice.ref.database)
+      .Bytes(slice.ref.key)
+      .U8(slice.is_first ? 1 : 0)
+      .Bytes(slice.changes);
+}
+
+std::optional<KeySlice> TakeKeySlice(cluster::ByteReader& in) {
+  if (in.empty()) return std::nullopt;
+  const KeySlice slice{
+      .ref = {in.U8(), in.Bytes()}, .is_first = in.U8() != 0, .changes = in.Bytes()};
+  in.Require(slice.ref.database < cluster::kMaxDatabases);
+  return in.ok() ? std::optional(slice) : std::nullopt;
 }
 
 std::string EncodeOutcome(std::span<const StoredKey> keys) {

@@ -54,6 +54,7 @@ void Recovery::JudgeIntent(const std::string& name, const cluster::BlockRecords:
 bool Recovery::IsDue(const cluster::BlockRecords::Listed& record) const {
   constexpr uint32_t kBeatsForGateway = 3;
   const cluster::BlockRecordName& name = record.name;
+  if (name.kind >= cluster::BlockRecordName::Kind::kJob) return false;
   // A gateway that has lost the answer to its commit looks for the outcome, after a take-over.
   const bool is_outcome = name.kind == cluster::BlockRecordName::Kind::kOutcome;
   if (record.beats < (is_outcome ? cluster::BlockRecords::kBeatsInDeadline : kBeatsForGateway) ||

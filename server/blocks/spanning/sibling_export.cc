@@ -12,7 +12,6 @@
 #include "storage/check.h"
 
 namespace cartwheel::server {
-namespace {
 
 void AddHiddenVersions(const cluster::Container& record, int64_t now_ms,
                        std::vector<cluster::Change>& changes) {
@@ -28,6 +27,8 @@ void AddHiddenVersions(const cluster::Container& record, int64_t now_ms,
         hidden.hlc));
   }
 }
+
+namespace {
 
 // Adds the hidden versions of items to a copy that has the shown ones.
 class HiddenItems {
@@ -75,6 +76,11 @@ class HiddenItems {
 }  // namespace
 
 // No command shows the siblings of a member of a set, or of an item of a list.
+void AddHiddenItems(const cluster::Container& items, int64_t now_ms,
+                    cluster::ElementsChange& copy) {
+  if (cluster::HasTimedItems(copy.type)) HiddenItems(copy, now_ms).AddFrom(items);
+}
+
 void AddSiblings(cluster::Replica& replica, const cluster::KeyRef& ref, int64_t now_ms,
                  std::string& changes) {
   cluster::Loaded loaded;

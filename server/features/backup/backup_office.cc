@@ -3,29 +3,20 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/blocks/shared_functions.h"
 #include "server/features/backup/backup_question.h"
 #include "server/features/backup/backup_writer.h"
+#include "server/features/backup/location_probe.h"
+#include "server/features/backup/room.h"
 #include "server/features/moment/moments.h"
-#include "server/invoke/access_control.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
-namespace {
-
-BackupHead HeadOfNow(const BackupParts& parts) {
-  BackupHead head{.functions = DumpOfFunctions(parts.blocks)};
-  for (const auto& [name, user] : parts.access.users()) head.users.push_back(user.Describe());
-  return head;
-}
-
-}  // namespace
 
 BackupOffice::BackupOffice(const BackupParts& parts, uint64_t seed, Now now)
     : parts_(parts),
       mailbox_(parts.moments.post(), kMailboxOfBackups),
-      series_(std::make_unique<OwnSeries>(parts.engine, parts.member, seed)),
-      started_ms_(now.unix_ms()) {}
+      own_(std::make_unique<OwnHistories>(parts.replica.engine(), parts.member, seed)),
+      started_us_(now.monotonic_us) {}
 
 BackupOffice::~BackupOffice() = default;
 
@@ -33,40 +24,41 @@ int64_t BackupOffice::Work(Now now) {
   const bool is_on = !parts_.config.backup.empty();
   is_writer_ = is_on && WriterOfBackups(parts_.member) == parts_.member.self();
   if (is_writer_ && writer_ == nullptr)
-    writer_ = std::make_unique<BackupWriter>(BackupWriter::Parts{
-        parts_.config, parts_.moments.post(), *series_, [this] { return HeadOfNow(parts_); }});
+    writer_ = std::make_unique<BackupWriter>(parts_, *own_, clock_);
   if (writer_ != nullptr) writer_->SetInOffice(is_writer_);
-  ReadLetters();
+  ReadLetters(now);
+  if (is_on && !is_writer_ && stored_.newest != 0) {
+    if (probe_ == nullptr) probe_ = std::make_unique<LocationProbe>(parts_);
+    probe_->Work(stored_, now);
+  }
   if (writer_ == nullptr) return is_on ? now.monotonic_us + 100'000 : INT64_MAX;
-  writer_->SetBeforeFlush(before_flush_ms_);
+  writer_->SetBeforeFlush(before_flush_);
   const int64_t due_us = writer_->Work(now);
   if (is_writer_) TellStatus(now);
   return due_us;
 }
 
-void BackupOffice::NoteMoment(int64_t taken_ms) {
-  status_.taken_ms = std::max(status_.taken_ms, taken_ms);
+void BackupOffice::NoteMoment(int64_t taken) {
+  status_.taken = std::max(status_.taken, taken);
 }
 
-// If this node has heard of no moment yet, it goes back further than any moment takes.
-void BackupOffice::NoteFlush(Now now) {
-  constexpr int64_t kMarginMs = 2'000;
-  before_flush_ms_ = std::max(before_flush_ms_,
-                              status_.taken_ms != 0 ? status_.taken_ms : now.unix_ms() - kMarginMs);
+void BackupOffice::NoteFlush() {
+  before_flush_ = std::max(before_flush_, status_.taken);
   TellPeers();
 }
 
 void BackupOffice::TellStatus(Now now) {
   BackupStatus status = writer_->Status();
-  const bool has_news =
-      status.taken_ms > status_.taken_ms || status.covered_ms > status_.covered_ms ||
-      status.full_ms > status_.full_ms || status.error != status_.error || series_->TakeNews();
+  const StoredHistory stored = writer_->Stored();
+  const bool has_news = status.taken > status_.taken || stored.covered > stored_.covered ||
+                        (status.full_ms != 0 && status.full_ms != status_.full_ms) ||
+                        status.error != status_.error || own_->TakeNews();
   if (!has_news && now.monotonic_us < tell_at_us_) return;
   if (status.error != status_.error)
     status.error.empty() ? LogNotice("the backups go on")
                          : LogWarning("the backups fail: " + status.error);
   tell_at_us_ = now.monotonic_us + 1'000'000;
-  TakeStatus(std::move(status));
+  TakeStatus(std::move(status), stored, now);
   TellPeers();
 }
 
@@ -77,10 +69,10 @@ void BackupOffice::TellPeers() {
 void BackupOffice::PeerUp(cluster::NodeId peer) {
   if (!parts_.config.backup.empty())
     mailbox_.Send({peer, kMailboxOfBackups},
-                  BackupNews{series_->All(), is_writer_, status_, before_flush_ms_});
+                  BackupNews{own_->All(), is_writer_, status_, before_flush_, stored_});
 }
 
-void BackupOffice::ReadLetters() {
+void BackupOffice::ReadLetters(Now now) {
   for (auto& [from, message] : mailbox_.Take()) {
     if (const auto* const ask = std::get_if<AskBackup>(&message)) {
       is_writer_
@@ -89,28 +81,46 @@ void BackupOffice::ReadLetters() {
                 from,
                 BackupAnswer{"the node at " + parts_.member.AddressOf(parts_.member.self()) +
                              " does not write backups now; all nodes need the option 'backup'"});
+    } else if (const auto* const room = std::get_if<AskRoom>(&message)) {
+      mailbox_.Send(from, TellRoom{LackOfRoom(*room, parts_.config, parts_.replica)});
     } else if (auto* const news = std::get_if<BackupNews>(&message)) {
-      for (const uint64_t series : news->series) series_->Add(series);
-      before_flush_ms_ = std::max(before_flush_ms_, news->before_flush_ms);
-      if (news->is_of_writer && series_->All().size() > news->series.size()) PeerUp(from.node);
+      for (const uint64_t history : news->histories) own_->Add(history);
+      before_flush_ = std::max(before_flush_, news->before_flush);
+      if (news->is_of_writer && own_->All().size() > news->histories.size()) PeerUp(from.node);
       if (news->is_of_writer && WriterOfBackups(parts_.member) == from.node)
-        TakeStatus(std::move(news->status));
+        TakeStatus(std::move(news->status), news->stored, now);
     }
   }
 }
 
-// A new writer knows no times until it has read the location.
-void BackupOffice::TakeStatus(BackupStatus status) {
-  status.taken_ms = std::max(status.taken_ms, status_.taken_ms);
-  status.covered_ms = std::max(status.covered_ms, status_.covered_ms);
-  status.full_ms = std::max(status.full_ms, status_.full_ms);
+// A new writer knows no times until it has read the location. In release 0.4 they are the numbers.
+void BackupOffice::TakeStatus(BackupStatus status, StoredHistory stored, Now now) {
+  if (stored.covered == 0) stored.covered = status.covered_ms;
+  if (stored.covered < stored_.covered) status.covered_ms = status_.covered_ms;
+  if (status.full_ms == 0) status.full_ms = status_.full_ms;
+  status.taken = std::max(status.taken, status_.taken);
+  stored.covered = std::max(stored.covered, stored_.covered);
   status_ = std::move(status);
-  parts_.moments.ForgetBefore(status_.oldest_base_ms);
+  stored_ = stored;
+  clock_.Hear(std::max(status_.taken, stored_.covered), now);
+  parts_.moments.ForgetBefore(status_.oldest_base);
 }
 
+std::vector<uint64_t> BackupOffice::OwnHistoryIds() const {
+  return own_->All();
+}
+
+std::string BackupOffice::Error() const {
+  return !status_.error.empty() || is_writer_ || probe_ == nullptr ? status_.error
+                                                                   : probe_->error();
+}
+
+// The numbers stand still while all nodes are down, and the wall clock may have been set back.
 int64_t BackupOffice::AgeSeconds(Now now) const {
-  const int64_t since_ms = status_.covered_ms == 0 ? started_ms_ : status_.covered_ms;
-  return std::max<int64_t>(parts_.member.ClusterTime(now).unix_ms() - since_ms, 0) / 1000;
+  if (status_.covered_ms == 0) return (now.monotonic_us - started_us_) / 1'000'000;
+  return std::max(parts_.member.ClusterTime(now).unix_ms() - status_.covered_ms,
+                  clock_.NumberAt(now) - stored_.covered) /
+         1000;
 }
 
 const Progress* BackupOffice::progress() const {

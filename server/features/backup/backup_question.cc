@@ -22,7 +22,7 @@ const std::optional<std::string>& BackupQuestion::Work(int64_t now_us) {
     if (!question_.Take(from.node)) continue;
     if (const auto* const answer = std::get_if<BackupAnswer>(&message)) {
       outcome_ = answer->error;
-      moment_ms_ = answer->moment_ms;
+      answer_ = *answer;
     }
   }
   if (outcome_) return outcome_;
@@ -31,7 +31,10 @@ const std::optional<std::string>& BackupQuestion::Work(int64_t now_us) {
   question_.GiveUp([&](cluster::NodeId asked) { return asked != *writer; });
   const bool is_asked = !question_.awaited().empty();
   question_.Await(*writer);
-  if (question_.IsOver(now_us)) return outcome_ = "the writer of the backups does not answer";
+  if (question_.IsOver(now_us))
+    return outcome_ =
+               "the writer of the backups has not answered in time; it may be at its first full "
+               "backup";
   if (!is_asked) mailbox_.Send({*writer, kMailboxOfBackups}, AskBackup{occasion_});
   return outcome_;
 }

@@ -23,8 +23,8 @@ class BackupQuestion {
   // The first call asks, and so does one after the writer has changed. Returns nullopt until it is
   // over; then why it has failed, or "".
   const std::optional<std::string>& Work(int64_t now_us);
-  // Returns that of the BackupAnswer, or 0.
-  int64_t moment_ms() const { return moment_ms_; }
+  // Returns the writer's answer, or an empty one.
+  const BackupAnswer& answer() const { return answer_; }
 
  private:
   const Member& member_;
@@ -32,7 +32,7 @@ class BackupQuestion {
   Occasion occasion_;
   Question<> question_;
   std::optional<std::string> outcome_;
-  int64_t moment_ms_ = 0;
+  BackupAnswer answer_;
 };
 
 }  // namespace cartwheel::server

@@ -2,16 +2,20 @@
 
 #include <utility>
 
+#include "server/features/backup/restore_task.h"
+#include "server/features/job/jobs.h"
+
 namespace cartwheel::server {
 
-BackupTasks::BackupTasks(const BackupParts& parts) : parts_(parts) {
-  if (!parts.config.backup.empty()) RemoveFilesOfRestores(parts.config);
+BackupTasks::BackupTasks(const BackupParts& parts, const BackupOffice& office) : parts_(parts) {
+  RemoveFilesOfRestores(parts.config);
+  parts.jobs.OnOrphan([this, &office](const Job& job) {
+    if (restore_progress() == nullptr) running_.push_back({NewTaskForOrphan(parts_, office, job)});
+  });
 }
 
 std::string BackupTasks::WhyNone() const {
   constexpr size_t kMostTasks = 8;
-  if (parts_.config.backup.empty())
-    return "this node has no backups; the option 'backup' names a directory or a bucket";
   return running_.size() < kMostTasks ? "" : "too many commands on backups run on this node";
 }
 
@@ -23,7 +27,7 @@ int64_t BackupTasks::Work(Now now) {
   running_.remove_if([&](Running& running) {
     auto reply = running.task->Work(now);
     if (reply) running.caller.AnswerWith(parts_.clients, *reply, now);
-    return reply.has_value();
+    return reply.has_value() && !running.task->goes_on();
   });
   return running_.empty() ? INT64_MAX : now.monotonic_us + 5'000;
 }

@@ -12,8 +12,8 @@ namespace cartwheel::server {
 
 class BackupTasks {
  public:
-  // `parts` must outlive this object.
-  explicit BackupTasks(const BackupParts& parts);
+  // Both references must outlive this object.
+  BackupTasks(const BackupParts& parts, const BackupOffice& office);
 
   // Returns why no task can begin, or "".
   std::string WhyNone() const;
@@ -21,13 +21,14 @@ class BackupTasks {
   void Begin(std::unique_ptr<BackupTask> task, Session& caller);
   // Returns when to call it again at the latest.
   int64_t Work(Now now);
+  bool empty() const { return running_.empty(); }
   // Returns nullptr unless a restore runs.
   const Progress* restore_progress() const;
 
  private:
   struct Running {
     std::unique_ptr<BackupTask> task;
-    Caller caller;
+    Caller caller{};
   };
 
   const BackupParts& parts_;

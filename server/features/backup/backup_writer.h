@@ -11,43 +11,38 @@
 #include <vector>
 
 #include "server/features/backup/archive.h"
-#include "server/features/backup/upload.h"
-#include "server/text/progress.h"
+#include "server/features/backup/full_backup.h"
 
 namespace cartwheel::server {
 
 class BackupWriter {
  public:
-  struct Parts {
-    const Config& config;
-    PostOffice& post;
-    OwnSeries& series;
-    std::function<BackupHead()> head;  // returns the functions and users of now
-  };
+  // All references must outlive this object.
+  BackupWriter(const BackupParts& parts, OwnHistories& own, MomentClock& clock);
 
-  // The parts must outlive this object.
-  explicit BackupWriter(Parts parts) : parts_(std::move(parts)) {}
-
-  // A node that is no longer the writer still finishes its files.
+  // A node that is no longer the writer still finishes its files of changes.
   void SetInOffice(bool is_in_office);
   void On(MailAddress from, const AskBackup& ask);
-  void SetBeforeFlush(int64_t time_ms) { archive_.SetBeforeFlush(time_ms); }
+  void SetBeforeFlush(int64_t moment) { archive_.SetBeforeFlush(moment); }
   // Call when there is mail. Returns when to call it again at the latest.
   int64_t Work(Now now);
 
   BackupStatus Status() const;
-  const Progress* progress() const { return progress_ ? &*progress_ : nullptr; }
+  StoredHistory Stored() const;
+  const Progress* progress() const { return full_ ? &full_->progress() : nullptr; }
 
  private:
-  struct Job {
-    Job(PostOffice& post, const MomentTerms& terms, Now now) : moment(post, terms, now) {}
+  // The work on one moment: its changes are read, and then the full backup reads on from it.
+  struct Round {
+    Round(PostOffice& post, const MomentTerms& terms, Now now) : moment(post, terms, now) {}
 
     Moment moment;
     bool is_taken = false;
     Occasion occasion = Occasion::kSchedule;
-    BackupHead head;
-    std::optional<Upload> changes;
-    std::optional<Upload> full;
+    SideStateLines states;
+    std::optional<PacedReader> changes;
+    std::optional<PartWriter> file;  // of the changes, once the history has a full backup
+    int64_t patient_until_us = 0;
   };
   struct Asker {
     MailAddress address;
@@ -58,39 +53,49 @@ class BackupWriter {
     bool wants_full() const { return occasion >= Occasion::kFull; }
   };
 
+  void AnswerAskers();
   void AnswerReaders();
-  void BeginJob(Now now);
-  bool IsFullDue(Now now) const;
-  void Take(Job& job, Now now);
-  void ReadChanges(Now now);
-  void ReadFull(Job& job, Now now);
   void Answer(const std::function<bool(const Asker&)>& is_meant, const std::string& error);
+  void BeginRound(Now now);
+  bool IsFullDue(Now now) const;
+  void Take(Round& round, Now now);
+  void ReadChanges(Round& round, Now now);
+  void EndChanges(Round& round);
+  void GiveUpChanges(const std::string& why, Now now);
+  void BeginReadingFull(Round& round, Now now);
+  void ReadFull(Round& round, Now now);
+  void GiveUpFull(const std::string& why, Now now);
+  BackupName NameOf(const Round& round) const;
 
-  Parts parts_;
-  Mailbox mailbox_{parts_.post};
-  Archive archive_{parts_.config, parts_.series};
-  std::list<Job> jobs_;  // only the last one may not be taken yet
+  const BackupParts& parts_;
+  MomentClock& clock_;
+  Mailbox mailbox_;
+  Archive archive_;
+  std::list<Round> rounds_;  // only the first is read, and only the last may not be taken yet
+  std::optional<FullBackup> full_;
   std::vector<Asker> askers_;
-  std::vector<std::pair<MailAddress, int64_t>> readers_;  // each awaits the moment of that time
+  std::vector<std::pair<MailAddress, int64_t>> readers_;  // each awaits that moment
   bool is_in_office_ = false;
   int64_t next_us_ = 0;
-  int64_t taken_ms_ = 0;
+  int64_t taken_ = 0;
   std::string error_;
 
   struct Chain {
-    int64_t base_ms = 0;       // of the next moment
-    int64_t unchanged_ms = 0;  // up to when nothing has changed since `latest`
-    int64_t marked_ms = 0;     // the last moment before a flush or a restore
-    BackupHead head{};         // of the last file
-    int64_t full_ms = 0;       // of the last full backup that was begun, unless it has failed
+    int64_t base = 0;          // of the next moment
+    bool has_full = false;     // the history has one that is stored or queued
+    int64_t unchanged = 0;     // up to which moment nothing has changed since the tip
+    int64_t unchanged_ms = 0;  // its time
+    int64_t marked = 0;        // the last moment before a flush or a restore
+    SideStateLines states{};   // of the last file
+    int64_t full = 0;          // the last full backup that was queued
+    int64_t full_ms = 0;
     uint64_t full_bytes = 0;
     uint64_t bytes_since_full = 0;
     int failed_fulls = 0;  // in a row
     std::string full_error{};
     int64_t rests_until_us = 0;  // after that error
   };
-  std::optional<Chain> chain_;        // while the archive is open
-  std::optional<Progress> progress_;  // while a full backup is read
+  std::optional<Chain> chain_;  // while the archive is open
 };
 
 }  // namespace cartwheel::server

@@ -23,6 +23,7 @@ struct Backups final : TurnPart {
   void EndTurn(bool has_own_replies, Now /*now*/) override {
     const uint64_t letters = parts.moments.post().delivered();
     if (std::exchange(letters_seen, letters) != letters || has_own_replies) Wake();
+    if (due_us == INT64_MAX && !tasks.empty()) Wake();  // a restore without its runner has come
   }
   void Tick(Now now) override {
     if (now.monotonic_us < due_us) return;
@@ -33,8 +34,8 @@ struct Backups final : TurnPart {
 
   const BackupParts parts;
   BackupOffice office;
-  BackupTasks tasks{parts};
-  FlushGate flushes{parts, office, tasks};
+  BackupTasks tasks{parts, office};
+  FlushGate flushes{parts, office};
   int64_t due_us;
   uint64_t letters_seen = 0;
 };

@@ -1,5 +1,6 @@
 #include "server/features/backup/directory_store.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <sys/stat.h>
@@ -17,8 +18,11 @@ class DirectoryStore final : public FileStore {
   explicit DirectoryStore(std::string path) : path_(std::move(path)) {}
 
   OrError<> Put(const std::string& name, std::string_view bytes) override {
-    for (const std::string& folder : {std::string(), name.substr(0, name.find('/') + 1)}) {
-      if (mkdir((path_ + folder).c_str(), 0700) == 0) {
+    // Accounts of one group may share the directory, as far as their umask allows it.
+    for (size_t end = 0; end == 0 || name[end - 1] == '/';
+         end = std::min(name.find('/', end), name.size() - 1) + 1) {
+      const std::string folder = name.substr(0, end);
+      if (mkdir((path_ + folder).c_str(), 0770) == 0) {
         if (auto synced = storage::SyncDirectory(path_ + folder + ".."); !synced)
           return Fail(folder, synced.error().message);
       } else if (errno != EEXIST) {

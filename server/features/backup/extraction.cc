@@ -5,10 +5,10 @@
 #include <cstdlib>
 #include <fcntl.h>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <unistd.h>
 
-#include "server/features/backup/catalog.h"
 #include "server/features/backup/record_pile.h"
 #include "server/features/transfer/rdb_writer.h"
 #include "server/ops/redis_dump.h"
@@ -23,11 +23,6 @@ namespace {
 constexpr uint64_t kMemoryOfPile = 128UL << 20;
 constexpr uint64_t kShareOfPiling = 700;
 
-std::unexpected<std::string> FailureAt(const std::string& path) {
-  const std::string why = std::generic_category().message(errno);
-  return std::unexpected(path + ": " + why);
-}
-
 // A client of Redis Cluster sends FLUSHALL to each node.
 std::vector<std::string> RemarksOn(const Catalog& catalog, RestoreTime when,
                                    const BackupName& chosen) {
@@ -37,14 +32,19 @@ std::vector<std::string> RemarksOn(const Catalog& catalog, RestoreTime when,
   if (when.kind == RestoreTime::Kind::kBeforeFlush && chosen.occasion != Occasion::kFlush)
     remarks.push_back("The last flush has no moment of its own. Writes between " +
                       FormatIsoTime(chosen.time_ms) + " and the flush are missing.");
-  for (const BackupName& name : catalog.Finished()) {
-    if (name.occasion != Occasion::kFlush || name.time_ms >= chosen.time_ms ||
-        name.time_ms < chosen.time_ms - kShortlyMs)
-      continue;
+  const std::vector<BackupName> names = catalog.Finished();
+  const auto flush = std::ranges::find_if(names, [&chosen](const BackupName& name) {
+    return name.occasion == Occasion::kFlush && name.number < chosen.number &&
+           name.number >= chosen.number - kShortlyMs;
+  });
+  if (flush != names.end())
     remarks.push_back("Keys were flushed shortly before this time. To get those back, name " +
-                      FormatIsoTime(name.time_ms));
-    break;
-  }
+                      FormatIsoTime(flush->time_ms));
+  if (when.kind == RestoreTime::Kind::kAt &&
+      std::ranges::any_of(names, [&](const BackupName& name) {
+        return name.number > chosen.number && name.time_ms <= when.value;
+      }))
+    remarks.emplace_back("The clock was set back: later moments have times before this one.");
   return remarks;
 }
 
@@ -62,28 +62,12 @@ OrError<> Pile(std::string_view pieces, const RestoreRequest& request, storage::
   return in.ok() ? OrError<>() : std::unexpected("a record is ill-formed");
 }
 
-// `goes_on` sees each piece after the writer.
-OrError<> WriteRdb(storage::Engine& engine, RdbWriter& rdb, int64_t time_ms,
-                   const std::string& path, const std::function<bool(const Piece&)>& goes_on) {
-  constexpr size_t kBytesAtOnce = 1UL << 20;
-  const storage::UniqueFd file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  if (!file.valid()) return FailureAt(path);
-  OrError<> result;
-  RecordPile(engine).ForEach([&](const Piece& piece) {
-    rdb.Add(piece, time_ms);
-    if (!rdb.error().empty()) result = std::unexpected(rdb.error());
-    if (!goes_on(piece)) result = std::unexpected("it was stopped");
-    if (rdb.waiting_bytes() >= kBytesAtOnce && !WriteAll(file.get(), rdb.Take()))
-      result = FailureAt(path);
-    return result.has_value();
-  });
-  if (!result) return result;
-  if (const auto read = engine.Commit(); !read) return std::unexpected(read.error().message);
-  rdb.End();
-  return WriteAll(file.get(), rdb.Take()) && fsync(file.get()) == 0 ? result : FailureAt(path);
-}
-
 }  // namespace
+
+std::unexpected<std::string> FailureAt(const std::string& path) {
+  const std::string why = std::generic_category().message(errno);
+  return std::unexpected(path + ": " + why);
+}
 
 WorkDirectory::~WorkDirectory() {
   std::error_code ignored;
@@ -97,50 +81,73 @@ OrError<> WorkDirectory::Create(const std::string& prefix) {
   return {};
 }
 
-OrError<Extracted> ExtractBackup(FileStore& store, const RestoreRequest& request,
-                                 const EncodingLimits& limits, const WorkDirectory& directory,
-                                 const OnProgress& on_progress) {
-  const auto catalog = Catalog::Read(store);
+OrError<ChosenMoment> ChooseMoment(FileStore& store, const HistoryChoice& choice,
+                                   RestoreTime when) {
+  const auto catalog = Catalog::Read(store, choice);
   if (!catalog) return std::unexpected(catalog.error());
-  const auto chain = catalog->ChainFor(request.when);
+  const auto chain = catalog->ChainFor(when);
   if (!chain) return std::unexpected(chain.error());
+  ChosenMoment chosen{catalog->history(), *chain, 0, RemarksOn(*catalog, when, chain->back())};
+  for (const BackupName& name : *chain) chosen.files += catalog->FilesOf(name);
+  return chosen;
+}
+
+OrError<> ExtractPieces(const Extraction& from, const std::function<void(SideStateLines)>& begin,
+                        const std::function<OrError<>(const Piece&)>& take) {
   WorkDirectory of_pile;
-  if (auto created = of_pile.Create(directory.path() + '/'); !created)
-    return std::unexpected(created.error());
+  if (auto created = of_pile.Create(from.directory.path() + '/'); !created) return created;
   const auto engine = storage::OpenDurableEngine(
       of_pile.path(),
       {.settings = {.durability = storage::Durability::kNo, .memory_bytes = kMemoryOfPile},
        .lmdb = {},
        .reserve_bytes = 0});
   if (!engine) return std::unexpected(engine.error().message);
-
-  Extracted extracted{.time_ms = chain->back().time_ms,
-                      .full_ms = chain->front().time_ms,
-                      .remarks = RemarksOn(*catalog, request.when, chain->back())};
-  size_t all_files = 1;
-  for (const BackupName& name : *chain) all_files += catalog->FilesOf(name);
+  size_t files = 0;
   OrError<BackupHead> head;
-  for (const BackupName& name : *chain) {
-    head = ReadBackup(store, name, [&](std::string_view pieces) {
-      on_progress(kShareOfPiling * extracted.files++ / all_files);
-      return Pile(pieces, request, **engine);
+  for (const BackupName& name : from.moment.chain) {
+    head = ReadBackup(from.store, name, [&](std::string_view pieces) {
+      from.on_progress(kShareOfPiling * files++ / (from.moment.files + 1));
+      return Pile(pieces, from.request, **engine);
     });
     if (!head) return std::unexpected(head.error());
   }
-  extracted.users = head->users;
+  begin(std::move(head->states));
+  OrError<> result;
+  size_t pieces = 0;
+  RecordPile(**engine).ForEach([&](const Piece& piece) {
+    if (++pieces % 1024 == 0)
+      from.on_progress(kShareOfPiling + (1000 - kShareOfPiling) * cluster::SlotIn(piece.store_key) /
+                                            cluster::kSlotCount);
+    result = from.store.is_stopped() ? std::unexpected("it was stopped") : take(piece);
+    return result.has_value();
+  });
+  if (const auto read = (*engine)->Commit(); !read) return std::unexpected(read.error().message);
+  return result;
+}
 
-  RdbWriter rdb({limits}, request.is_of_all() ? head->functions : EncodeFunctionsDump({}));
-  const auto written =
-      WriteRdb(**engine, rdb, extracted.time_ms, directory.rdb_file(), [&](const Piece& piece) {
-        if (std::exchange(extracted.keys, rdb.keys()) != rdb.keys())
-          extracted.databases = std::max(extracted.databases, piece.ref().database + 1);
-        if (rdb.keys() % 1024 == 0)
-          on_progress(kShareOfPiling + (1000 - kShareOfPiling) * cluster::SlotIn(piece.store_key) /
-                                           cluster::kSlotCount);
-        return !store.is_stopped();
-      });
-  if (!written) return std::unexpected(written.error());
-  return extracted;
+OrError<uint64_t> ExtractRdbFile(const Extraction& from, const EncodingLimits& limits,
+                                 const std::string& path) {
+  constexpr size_t kBytesAtOnce = 1UL << 20;
+  const storage::UniqueFd file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!file.valid()) return FailureAt(path);
+  std::optional<RdbWriter> rdb;
+  const auto begin = [&](SideStateLines states) {
+    const std::vector<std::string>& functions = states[SideState::kFunctions];
+    rdb.emplace(RdbWriter::Options{limits}, from.request.is_of_all() && !functions.empty()
+                                                ? functions[0]
+                                                : EncodeFunctionsDump({}));
+  };
+  const auto extracted = ExtractPieces(from, begin, [&](const Piece& piece) -> OrError<> {
+    rdb->Add(piece, from.moment.time_ms());
+    if (!rdb->error().empty()) return std::unexpected(rdb->error());
+    if (rdb->waiting_bytes() >= kBytesAtOnce && !WriteAll(file.get(), rdb->Take()))
+      return FailureAt(path);
+    return {};
+  });
+  if (!extracted) return std::unexpected(extracted.error());
+  rdb->End();
+  if (!WriteAll(file.get(), rdb->Take()) || fsync(file.get()) != 0) return FailureAt(path);
+  return rdb->keys();
 }
 
 }  // namespace cartwheel::server

@@ -3,17 +3,15 @@
 #pragma once
 
 #include <atomic>
-#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace cartwheel::server {
+#include "server/text/or_error.h"
 
-template <typename T = void>
-using OrError = std::expected<T, std::string>;
+namespace cartwheel::server {
 
 class FileStore {
  public:
@@ -22,7 +20,8 @@ class FileStore {
   virtual OrError<> Put(const std::string& name, std::string_view bytes) = 0;
   // Returns nullopt if there is no such file.
   virtual OrError<std::optional<std::string>> Get(const std::string& name) = 0;
-  // It is no error if the file is missing.
+  // It is no error if the file is missing. A name that ends with a slash is that of an empty
+  // folder.
   virtual OrError<> Delete(const std::string& name) = 0;
   // Returns the names that begin with `folder`, such as "full/", in any order.
   virtual OrError<std::vector<std::string>> List(const std::string& folder) = 0;

@@ -21,7 +21,7 @@ bool FlushesKeys(const Session& session, const Command& command) {
 
 bool FlushGate::HoldIfNeeded(Session& session, const Command& command, Now now) {
   constexpr int64_t kPatienceUs = 2'000'000;
-  if (!FlushesKeys(session, command) || IsOfRestore(session)) return false;
+  if (!FlushesKeys(session, command)) return false;
   BackupQuestion& question = questions_
                                  .try_emplace(session.id, parts_.moments.post(), Occasion::kFlush,
                                               now.monotonic_us + kPatienceUs)
@@ -31,14 +31,22 @@ bool FlushGate::HoldIfNeeded(Session& session, const Command& command, Now now) 
     parts_.clients.Hold(session, Postponed{});
     return true;
   }
-  if (!outcome->empty()) LogWarning("the backups lack the moment before this flush: " + *outcome);
-  office_.NoteMoment(question.moment_ms());
+  refused_ = outcome->empty() ? 0 : session.id;
+  if (outcome->empty()) {
+    office_.NoteMoment(question.answer().moment);
+  } else {
+    refusal_ =
+        "the flush could not be undone, since the backups cannot take the moment before it: " +
+        *outcome;
+    LogWarning(refusal_);
+    session.transaction.has_failed |= session.transaction.is_open;
+  }
   questions_.erase(session.id);
   return false;
 }
 
-void FlushGate::NoteFlush(const Session& session, Now now) {
-  if (!IsOfRestore(session)) office_.NoteFlush(now);
+std::string FlushGate::WhyNot(const Session& session) const {
+  return refused_ != 0 && session.id == refused_ ? "ERR " + refusal_ + "; nothing was done" : "";
 }
 
 void FlushGate::Work(Now now) {

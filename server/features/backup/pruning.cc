@@ -3,68 +3,152 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
+#include <ranges>
+#include <set>
+#include <vector>
 
 #include "server/features/backup/backup_files.h"
+#include "server/features/backup/histories.h"
 
 namespace cartwheel::server {
 namespace {
 
-using FilesByTime = std::multimap<int64_t, std::string, std::greater<>>;
+class Pruner {
+ public:
+  Pruner(FileStore& store, const Histories& histories, OldestKept oldest)
+      : store_(store), histories_(histories), oldest_(oldest) {}
 
-OrError<> AddFilesOf(FileStore& store, const std::string& folder, FilesByTime& files) {
-  const auto names = store.List(folder);
-  if (!names) return std::unexpected(names.error());
-  for (const std::string& file : *names) {
-    if (const auto name = BackupName::Parse(file)) files.emplace(name->time_ms, file);
+  OrError<int64_t> Prune(uint64_t id);
+
+ private:
+  struct Listed {
+    std::string path;
+    BackupFile file;
+  };
+  struct Prunable {
+    const History* history;
+    int64_t last;  // its last moment in the lineage
+    std::vector<Listed> fulls{};
+  };
+
+  OrError<> List(const History& history, const char* kind, std::vector<Listed>& files);
+  const BackupName* OldestKeptFull() const;
+  OrError<> DeleteBefore(const BackupName& full);
+  OrError<> DeleteHistory(const History& history);
+  OrError<int64_t> DeleteAbandonedParts(const std::vector<Listed>& fulls);
+
+  FileStore& store_;
+  const Histories& histories_;
+  OldestKept oldest_;
+  std::vector<Prunable> prunable_;  // the newest first
+};
+
+OrError<int64_t> Pruner::Prune(uint64_t id) {
+  for (const auto& [each, last] : histories_.LineageOf(id)) {
+    const History* const history = histories_.Find(each);
+    const bool is_given_up =
+        !histories_.IsCurrent(each) && history->tip.newest_ms <= oldest_.time_ms;
+    if (history->last() > last && !is_given_up) continue;
+    prunable_.push_back({history, last});
+    if (const auto listed = List(*history, "full/", prunable_.back().fulls); !listed)
+      return std::unexpected(listed.error());
+  }
+  if (prunable_.empty()) return 0;
+  std::ranges::sort(prunable_, std::greater(), &Prunable::last);
+  if (const BackupName* const full = OldestKeptFull()) {
+    if (const auto deleted = DeleteBefore(*full); !deleted) return std::unexpected(deleted.error());
+  }
+  return DeleteAbandonedParts(prunable_.front().fulls);
+}
+
+OrError<> Pruner::List(const History& history, const char* kind, std::vector<Listed>& files) {
+  const auto paths = store_.List(history.folder() + kind);
+  if (!paths) return std::unexpected(paths.error());
+  for (const std::string& path : *paths) {
+    if (const auto file = BackupFile::Parse(history.folder(), path)) files.push_back({path, *file});
   }
   return {};
+}
+
+const BackupName* Pruner::OldestKeptFull() const {
+  const BackupName* found = nullptr;
+  for (const Prunable& each : prunable_) {
+    for (const auto& [path, file] : each.fulls) {
+      const BackupName& name = file.name;
+      if (file.kind == BackupFile::Kind::kLast &&
+          name.number <= std::min(each.last, oldest_.number) && name.time_ms <= oldest_.time_ms &&
+          (found == nullptr || name.number > found->number))
+        found = &name;
+    }
+  }
+  return found;
 }
 
 // The newest go first, so that the rest can be restored at any point.
-OrError<> DeleteBefore(FileStore& store, const BackupName& full, FilesByTime files) {
-  if (files.upper_bound(full.time_ms) == files.end()) return {};
-  if (auto verified = VerifyBackup(store, full); !verified)
+OrError<> Pruner::DeleteBefore(const BackupName& full) {
+  const auto goes = [&full](const Prunable& of, const BackupName& name) {
+    return of.last < full.first ||
+           (name.is_full() ? name.first < full.first : name.number <= full.number);
+  };
+  const bool has_older = std::ranges::any_of(prunable_, [&](const Prunable& each) {
+    return std::ranges::any_of(each.fulls,
+                               [&](const Listed& it) { return goes(each, it.file.name); });
+  });
+  if (const auto verified = has_older ? VerifyBackup(store_, full) : OrError<>(); !verified)
     return std::unexpected(verified.error() + ", so older backups are kept");
-  if (auto listed = AddFilesOf(store, "changes/", files); !listed) return listed;
-  for (auto at = files.lower_bound(full.time_ms); at != files.end(); ++at) {
-    if (at->second.starts_with(full.Text())) continue;
-    if (auto deleted = store.Delete(at->second); !deleted) return deleted;
+  for (const Prunable& each : prunable_) {
+    const bool goes_whole = each.last < full.first;
+    if (each.history->first > full.number || (!has_older && !goes_whole)) continue;
+    // Without its tips, no file of it counts as missing.
+    for (const std::string& tip :
+         goes_whole ? each.history->tip_files : std::vector<std::string>()) {
+      if (auto deleted = store_.Delete(tip); !deleted) return deleted;
+    }
+    std::vector<Listed> files = each.fulls;
+    if (auto listed = List(*each.history, "changes/", files); !listed) return listed;
+    std::ranges::sort(files, std::greater(), [](const Listed& it) { return it.file.name.number; });
+    for (const auto& [path, file] : files) {
+      if (auto deleted = goes(each, file.name) ? store_.Delete(path) : OrError<>(); !deleted)
+        return deleted;
+    }
+    if (auto deleted = goes_whole ? DeleteHistory(*each.history) : OrError<>(); !deleted)
+      return deleted;
   }
   return {};
 }
 
-// A full backup counts as given up when two later ones have begun.
-// Sooner than that, a former writer may still be at work on it.
-OrError<> DeleteAbandonedParts(FileStore& store, const FilesByTime& files) {
-  size_t later = 0;
-  for (auto at = files.begin(); at != files.end(); ++later) {
-    const auto end = files.upper_bound(at->first);
-    const BackupName name = *BackupName::Parse(at->second);
-    const auto has = [&](const std::string& file) {
-      return std::any_of(at, end, [&](const auto& each) { return each.second == file; });
-    };
-    if (later < 2 || !has(name.OfBegun()) || has(name.Text())) at = end;
-    for (; at != end; ++at) {
-      if (at->second == name.OfBegun()) continue;
-      if (auto deleted = store.Delete(at->second); !deleted) return deleted;
-    }
+// Its file stays while a parent does, which would otherwise look as if nothing had continued it.
+OrError<> Pruner::DeleteHistory(const History& history) {
+  for (const char* const kind : {"full/", "changes/", ""}) {
+    if (!history.is_flat || *kind != '\0') std::ignore = store_.Delete(history.folder() + kind);
   }
-  return {};
+  const bool has_parent = std::ranges::any_of(history.parents, [this](const auto& parent) {
+    return histories_.Find(parent.first) != nullptr;
+  });
+  return has_parent ? OrError<>() : store_.Delete(history.file());
+}
+
+// A full backup counts as given up when a later one is finished.
+OrError<int64_t> Pruner::DeleteAbandonedParts(const std::vector<Listed>& fulls) {
+  std::map<int64_t, int64_t> finished;  // the number of each, by its first moment
+  for (const auto& [path, file] : fulls) {
+    if (file.kind == BackupFile::Kind::kLast) finished.emplace(file.name.first, file.name.number);
+  }
+  if (finished.empty()) return 0;
+  for (const auto& [path, file] : fulls) {
+    if (finished.contains(file.name.first) || file.name.first > finished.rbegin()->first) continue;
+    if (const auto deleted = store_.Delete(path); !deleted) return std::unexpected(deleted.error());
+  }
+  return finished.rbegin()->second;
 }
 
 }  // namespace
 
-OrError<int64_t> PruneBackups(FileStore& store, int64_t keep_from_ms) {
-  FilesByTime files;
-  OrError<> done = AddFilesOf(store, "full/", files);
-  const auto is_finished = [](const auto& each) { return !each.second.contains('.'); };
-  const auto newest = std::ranges::find_if(files, is_finished);
-  const auto oldest_kept = std::find_if(files.lower_bound(keep_from_ms), files.end(), is_finished);
-  if (done) done = DeleteAbandonedParts(store, files);
-  if (done && oldest_kept != files.end())
-    done = DeleteBefore(store, *BackupName::Parse(oldest_kept->second), files);
-  if (!done) return std::unexpected(done.error());
-  return newest == files.end() ? 0 : newest->first;
+OrError<int64_t> PruneBackups(FileStore& store, uint64_t history, OldestKept oldest) {
+  const auto histories = Histories::Read(store);
+  if (!histories) return std::unexpected(histories.error());
+  return Pruner(store, *histories, oldest).Prune(history);
 }
 
 }  // namespace cartwheel::server

@@ -1,45 +1,39 @@
 #include "server/features/backup/s3_store.h"
 
 #include <array>
-#include <cctype>
-#include <curl/curl.h>
 #include <pugixml.hpp>
+#include <span>
 #include <utility>
 
 #include <fmt/format.h>
-#include <openssl/sha.h>
+#include <fmt/ranges.h>
+#include <openssl/evp.h>
 
 #include "server/features/backup/s3_credentials.h"
-#include "server/text/text.h"
 
 namespace cartwheel::server {
 namespace {
 
-// As the signature wants it. The bytes of `kept` stay as they are.
-std::string UrlEncoded(std::string_view text, std::string_view kept = "-_.~") {
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<uint8_t>(c);
-    encoded += std::isalnum(byte) != 0 || kept.contains(c) ? std::string(1, c)
-                                                           : fmt::format("%{:02X}", byte);
-  }
-  return encoded;
+std::vector<uint8_t> DigestOfBody(const char* algorithm, std::string_view bytes) {
+  std::vector<uint8_t> digest(EVP_MAX_MD_SIZE);
+  size_t size = 0;
+  EVP_Q_digest(nullptr, algorithm, nullptr, bytes.data(), bytes.size(), digest.data(), &size);
+  digest.resize(size);
+  return digest;
 }
 
-std::string Sha256Of(std::string_view bytes) {
-  std::array<uint8_t, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size(), digest.data());
-  return fmt::format("{:02x}", fmt::join(digest, ""));
+// A bucket with Object Lock takes no file without it.
+std::string ContentMd5Of(std::string_view bytes) {
+  const std::vector<uint8_t> digest = DigestOfBody("MD5", bytes);
+  std::array<uint8_t, size_t{2} * EVP_MAX_MD_SIZE> text{};
+  return {text.begin(), text.begin() + EVP_EncodeBlock(text.data(), digest.data(),
+                                                       static_cast<int>(digest.size()))};
 }
 
 // Amazon's certificate does not cover a host with a bucket that has dots.
 std::string UrlOfBucket(const BackupLocation& location, const std::string& region) {
   const std::string bucket = UrlEncoded(location.bucket);
-  std::string endpoint = location.endpoint.empty()
-                             ? VariableOr("AWS_ENDPOINT_URL_S3", VariableOr("AWS_ENDPOINT_URL"))
-                             : location.endpoint;
-  if (endpoint.ends_with('/')) endpoint.pop_back();
-  if (!endpoint.empty()) return endpoint + '/' + bucket + '/';
+  if (!location.endpoint.empty()) return location.endpoint + '/' + bucket + '/';
   return bucket.contains('.') ? fmt::format("https://s3.{}.amazonaws.com/{}/", region, bucket)
                               : fmt::format("https://{}.s3.{}.amazonaws.com/", bucket, region);
 }
@@ -56,6 +50,7 @@ class S3Store final : public FileStore {
     return Ask("GET", name, PathOf(name));
   }
   OrError<> Delete(const std::string& name) override {
+    if (name.ends_with('/')) return {};
     const auto answer = Ask("DELETE", name, PathOf(name));
     return answer ? OrError<>() : std::unexpected(answer.error());
   }
@@ -65,104 +60,73 @@ class S3Store final : public FileStore {
   std::string PathOf(const std::string& name) const {
     return UrlEncoded(location_.prefix + name, "-_.~/");
   }
-  OrError<std::optional<std::string>> Ask(std::string_view method, const std::string& name,
-                                          const std::string& path, std::string_view bytes = "");
-  void Prepare(const S3Credentials& credentials, std::string& body);
-  void Set(CURLoption option, auto value) { curl_easy_setopt(curl_.get(), option, value); }
+  OrError<std::optional<std::string>> Ask(const std::string& method, const std::string& name,
+                                          const std::string& path, std::string_view bytes = "",
+                                          bool may_renew = true);
   std::unexpected<std::string> Fail(const std::string& name, const std::string& why) const {
     return std::unexpected(
         fmt::format("s3://{}/{}{}: {}", location_.bucket, location_.prefix, name, why));
   }
 
   BackupLocation location_;
-  std::string region_ = VariableOr("AWS_REGION", VariableOr("AWS_DEFAULT_REGION", "us-east-1"));
-  std::unique_ptr<CURL, void (*)(CURL*)> curl_{curl_easy_init(), curl_easy_cleanup};
+  std::string region_ = RegionOfBuckets();
+  HttpClient http_{[this] { return is_stopped(); }};
+  S3CredentialSource credentials_{http_};
 };
 
-// libcurl 7 signs the query as it stands, so the parameters are sorted here.
+// libcurl 7 signs the query as it stands, so the parameters are sorted here. A continuation token
+// may have a +, which libcurl 8.14 to 8.18 sign as a space.
 OrError<std::vector<std::string>> S3Store::List(const std::string& folder) {
-  const std::string query = "list-type=2&prefix=" + UrlEncoded(location_.prefix + folder);
+  const std::string query = "?list-type=2&prefix=" + UrlEncoded(location_.prefix + folder);
   std::vector<std::string> names;
-  for (std::string token;;) {
+  for (std::string last;;) {
     const auto body =
-        Ask("GET", folder,
-            (token.empty() ? "?" : "?continuation-token=" + UrlEncoded(token) + '&') + query);
+        Ask("GET", folder, last.empty() ? query : query + "&start-after=" + UrlEncoded(last));
     if (!body) return std::unexpected(body.error());
     pugi::xml_document document;
     const bool is_xml = document.load_string(body->value_or("").c_str());
     const pugi::xml_node result = document.child("ListBucketResult");
     if (!is_xml || !result) return Fail(folder, "the answer is no listing of S3");
+    const std::string before = last;
     for (const pugi::xml_node each : result.children("Contents")) {
-      const std::string_view key = each.child_value("Key");
-      if (key.starts_with(location_.prefix))
-        names.emplace_back(key.substr(location_.prefix.size()));
+      const std::string key = each.child_value("Key");
+      if (key <= before) continue;
+      if (key.starts_with(location_.prefix + folder))
+        names.push_back(key.substr(location_.prefix.size()));
+      last = std::max(last, key);
     }
     if (!result.child("IsTruncated").text().as_bool()) return names;
-    const std::string next = result.child_value("NextContinuationToken");
-    if (next.empty() || next == token) return Fail(folder, "the listing does not go on");
-    token = next;
+    if (last == before) return Fail(folder, "the listing does not go on");
   }
 }
 
-// Returns nullopt for a missing file. An error shows only the server's code, since its message can
-// repeat the credentials.
-OrError<std::optional<std::string>> S3Store::Ask(std::string_view method, const std::string& name,
-                                                 const std::string& path, std::string_view bytes) {
-  const auto credentials = FindS3Credentials();
+// Returns nullopt for a missing file.
+OrError<std::optional<std::string>> S3Store::Ask(const std::string& method, const std::string& name,
+                                                 const std::string& path, std::string_view bytes,
+                                                 bool may_renew) {
+  const auto credentials = credentials_.Find();
   if (!credentials) return Fail(name, credentials.error());
-  std::string body;
-  Prepare(*credentials, body);
-  std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(nullptr, curl_slist_free_all);
-  const auto add = [&headers](const std::string& header) {
-    headers.reset(curl_slist_append(headers.release(), header.c_str()));
-  };
-  add("x-amz-content-sha256: " + Sha256Of(bytes));
-  if (!credentials->token.empty()) add("x-amz-security-token: " + credentials->token);
-  if (method == "PUT") {
-    add("Content-Type: application/octet-stream");
-    Set(CURLOPT_POSTFIELDS, bytes.data());
-    Set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(bytes.size()));
-  }
-  Set(CURLOPT_HTTPHEADER, headers.get());
-  Set(CURLOPT_CUSTOMREQUEST, std::string(method).c_str());
-  Set(CURLOPT_URL, (UrlOfBucket(location_, region_) + path).c_str());
-  if (const CURLcode code = curl_easy_perform(curl_.get()); code != CURLE_OK)
-    return Fail(name, curl_easy_strerror(code));
-  long status = 0;
-  curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &status);
-  if (status / 100 == 2) return body;
-  pugi::xml_document document;
-  document.load_string(body.c_str());
-  const std::string_view code = document.child("Error").child_value("Code");
-  if (code == "NoSuchKey" && method != "PUT") return std::nullopt;
-  return Fail(name, fmt::format("HTTP {} {}", status, Quoted(code.substr(0, 64))));
-}
-
-void S3Store::Prepare(const S3Credentials& credentials, std::string& body) {
-  curl_easy_reset(curl_.get());
-  Set(CURLOPT_AWS_SIGV4, ("aws:amz:" + region_ + ":s3").c_str());
-  Set(CURLOPT_USERNAME, credentials.key_id.c_str());
-  Set(CURLOPT_PASSWORD, credentials.secret.c_str());
-  if (const std::string file = VariableOr("AWS_CA_BUNDLE"); !file.empty())
-    Set(CURLOPT_CAINFO, file.c_str());
-  Set(CURLOPT_PROTOCOLS_STR, "http,https");
-  Set(CURLOPT_NOSIGNAL, 1L);
-  Set(CURLOPT_CONNECTTIMEOUT, 5L);
-  Set(CURLOPT_LOW_SPEED_LIMIT, 1024L);  // bytes a second, for so many seconds:
-  Set(CURLOPT_LOW_SPEED_TIME, 15L);
-  Set(CURLOPT_WRITEDATA, &body);
-  Set(
-      CURLOPT_WRITEFUNCTION, +[](const char* bytes, size_t, size_t count, void* out) {
-        constexpr size_t kLongestBody = 1UL << 30;
-        return static_cast<std::string*>(out)->append(bytes, count).size() <= kLongestBody ? count
-                                                                                           : 0;
-      });
-  Set(CURLOPT_NOPROGRESS, 0L);
-  Set(CURLOPT_XFERINFODATA, this);
-  Set(
-      CURLOPT_XFERINFOFUNCTION, +[](void* store, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-        return static_cast<S3Store*>(store)->is_stopped() ? 1 : 0;
-      });
+  HttpRequest request{.method = method,
+                      .url = UrlOfBucket(location_, region_) + path,
+                      .headers = {fmt::format("x-amz-content-sha256: {:02x}",
+                                              fmt::join(DigestOfBody("SHA256", bytes), ""))},
+                      .body = bytes,
+                      .scope = "aws:amz:" + region_ + ":s3",
+                      .key_id = credentials->key_id,
+                      .secret = credentials->secret};
+  if (!credentials->token.empty())
+    request.headers.push_back("x-amz-security-token: " + credentials->token);
+  if (method == "PUT")
+    request.headers.insert(request.headers.end(), {"Content-Type: application/octet-stream",
+                                                   "Content-MD5: " + ContentMd5Of(bytes)});
+  auto answer = http_.Send(request);
+  if (!answer) return Fail(name, answer.error());
+  if (answer->is_success()) return std::move(answer->body);
+  if (answer->status == 404 && method != "PUT" && answer->body.contains("<Code>NoSuchKey</Code>"))
+    return std::nullopt;
+  if ((answer->status == 400 || answer->status == 403) && may_renew && credentials_.Forget())
+    return Ask(method, name, path, bytes, /*may_renew=*/false);
+  return Fail(name, DescribeRefusal(*answer, *credentials));
 }
 
 }  // namespace

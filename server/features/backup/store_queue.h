@@ -22,8 +22,11 @@ class StoreQueue {
     std::function<void()> then{};              // within Work, after `run` has succeeded
   };
 
-  explicit StoreQueue(std::string_view location)
-      : store_(NewFileStore(location)), helper_(storage::NewThreadWorker("backup")) {}
+  // Unless it `has_thread`, a job runs within Work.
+  StoreQueue(std::string_view location, bool has_thread)
+      : store_(NewFileStore(location)),
+        helper_(has_thread ? storage::NewThreadWorker("backup")
+                           : std::make_unique<storage::ManualWorker>(/*at_once=*/true)) {}
   ~StoreQueue() { store_->Stop(); }
   StoreQueue(const StoreQueue&) = delete;
   StoreQueue& operator=(const StoreQueue&) = delete;
@@ -31,6 +34,9 @@ class StoreQueue {
   void Add(Job job);
   // Call every few milliseconds while it is not empty.
   void Work(int64_t now_us);
+
+  // The job that is under way, and all later ones, fail soon.
+  void Stop() { store_->Stop(); }
 
   bool empty() const { return jobs_.empty(); }
   size_t bytes() const { return bytes_; }

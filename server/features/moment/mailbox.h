@@ -1,5 +1,5 @@
-// Carries the messages of moments and backups between mailboxes, at this node or at others. So a
-// node without peers runs the same code as a cluster. A message for a mailbox that is gone is
+// Carries the messages of moments, backups and jobs between mailboxes, at this node or at others.
+// So a node without peers runs the same code as a cluster. A message for a mailbox that is gone is
 // dropped.
 #pragma once
 
@@ -17,6 +17,7 @@ namespace cartwheel::server {
 // The mailboxes that every node has.
 inline constexpr uint64_t kMailboxOfMoments = 1;
 inline constexpr uint64_t kMailboxOfBackups = 2;
+inline constexpr uint64_t kMailboxOfJobs = 3;
 
 struct MailAddress {
   cluster::NodeId node = cluster::kNoNode;

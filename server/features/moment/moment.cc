@@ -54,7 +54,8 @@ std::string Moment::Begin(Now now) {
         return "some partitions have too few owners that answer";
     }
   }
-  terms_.time_ms = std::max(terms_.time_ms + 1, member.ClusterTime(now).unix_ms());
+  ++terms_.number;
+  time_ms_ = member.ClusterTime(now).unix_ms();
   due_us_ = member.has_peers() ? now.monotonic_us + 2 * patience_us_ : INT64_MAX;
   mailbox_.emplace(post_);
   AskAll({.terms = terms_, .patience_us = patience_us_, .nodes = nodes_});

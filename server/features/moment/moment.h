@@ -16,7 +16,7 @@ namespace cartwheel::server {
 
 class Moment {
  public:
-  // `post` must outlive this object. The moment's time is going to be later than `terms.time_ms`.
+  // `post` must outlive this object. The moment's number is going to be above `terms.number`.
   Moment(PostOffice& post, const MomentTerms& terms, Now now)
       : post_(post), terms_(terms), began_us_(now.monotonic_us) {}
   // NOLINTNEXTLINE(bugprone-exception-escape): std::visit gets no variant without a value
@@ -30,7 +30,8 @@ class Moment {
 
   PostOffice& post() const { return post_; }
   const MomentTerms& terms() const { return terms_; }
-  // These two are for a moment that has been taken.
+  // These three are for a moment that has been taken.
+  int64_t time_ms() const { return time_ms_; }
   uint64_t id() const { return mailbox_->number(); }
   const MomentSources& sources() const { return sources_; }
 
@@ -44,6 +45,7 @@ class Moment {
   PostOffice& post_;
   MomentTerms terms_;
   int64_t began_us_;
+  int64_t time_ms_ = 0;
   int64_t patience_us_ = 50'000;    // for which nodes hold their writes at most
   int64_t due_us_ = 0;              // the end of this attempt, or the beginning of the next
   std::optional<Mailbox> mailbox_;  // each attempt has its own

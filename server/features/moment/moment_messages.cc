@@ -8,7 +8,7 @@
 namespace cartwheel::server {
 
 auto TalkFields(MomentTerms& it) {
-  return std::tie(it.time_ms, it.base_ms, it.is_whole, it.is_base);
+  return std::tie(it.number, it.base, it.is_whole, it.is_base);
 }
 auto TalkFields(MomentStep& it) {
   return std::tie(it.kind, it.terms, it.patience_us, it.nodes, it.sources);
@@ -27,20 +27,34 @@ auto TalkFields(AskPieces& it) {
   return std::tie(it.moment, it.reading, it.partitions, it.from, it.bytes);
 }
 auto TalkFields(Pieces& it) {
-  return std::tie(it.error, it.bytes, it.next);
+  return std::tie(it.error, it.bytes, it.next, it.activity);
 }
 auto TalkFields(BackupStatus& it) {
-  return std::tie(it.taken_ms, it.covered_ms, it.full_ms, it.oldest_base_ms, it.waiting_bytes,
-                  it.error);
+  return std::tie(it.taken, it.covered_ms, it.full_ms, it.oldest_base, it.waiting_bytes, it.error);
+}
+auto TalkFields(StoredHistory& it) {
+  return std::tie(it.history, it.newest, it.covered);
 }
 auto TalkFields(BackupNews& it) {
-  return std::tie(it.series, it.is_of_writer, it.status, it.before_flush_ms);
+  return std::tie(it.histories, it.is_of_writer, it.status, it.before_flush, it.stored);
 }
 auto TalkFields(AskBackup& it) {
   return std::tie(it.occasion);
 }
 auto TalkFields(BackupAnswer& it) {
-  return std::tie(it.error, it.moment_ms);
+  return std::tie(it.error, it.moment, it.history);
+}
+auto TalkFields(AskRoom& it) {
+  return std::tie(it.bytes, it.keys, it.deleted_thousandths);
+}
+auto TalkFields(TellRoom& it) {
+  return std::tie(it.lack);
+}
+auto TalkFields(AskJob& it) {
+  return std::tie(it.job);
+}
+auto TalkFields(TellJob& it) {
+  return std::tie(it.runs);
 }
 auto TalkFields(LinkLost&) {
   return std::tie();
@@ -60,8 +74,9 @@ std::optional<MomentEnvelope> DecodeEnvelope(std::string_view bytes) {
   MomentEnvelope envelope{.to_mailbox = in.Varint(), .from_mailbox = in.Varint()};
   const uint64_t index = in.Varint();
   if (index >= kKinds) return std::nullopt;
+  const auto take = [&](auto&... fields) { ((in.empty() ? void() : TakeTalk(fields, in)), ...); };
   boost::mp11::mp_with_index<kKinds>(
-      index, [&](auto kind) { TakeTalk(envelope.message.emplace<kind>(), in); });
+      index, [&](auto kind) { std::apply(take, TalkFields(envelope.message.emplace<kind>())); });
   if (!in.ok()) return std::nullopt;
   return envelope;
 }

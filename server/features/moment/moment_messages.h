@@ -1,6 +1,6 @@
-// What nodes say to each other about moments and backups (docs/moments.md). The order of the kinds,
-// of their fields and of the enumerators is part of the protocol. A later release may add to their
-// ends.
+// What nodes say to each other about moments (docs/moments.md), backups and jobs. The order of the
+// kinds, of their fields and of the enumerators is part of the protocol. A later release may add to
+// their ends. Fields that are missing at the end of a message have their defaults.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,8 @@ namespace cartwheel::server {
 // ---- taking a moment
 
 struct MomentTerms {
-  int64_t time_ms = 0;    // Unix time; it also names the moment
-  int64_t base_ms = 0;    // the earlier moment since which the changes are going to be read, or 0
+  int64_t number = 0;     // names a moment of the backups (features/backup/moment_clock.h)
+  int64_t base = 0;       // the earlier moment since which the changes are going to be read, or 0
   bool is_whole = false;  // all records are going to be read
   bool is_base = false;   // a later moment may have this one as its base
 };
@@ -86,25 +86,34 @@ struct AskPieces {
 struct Pieces {
   std::string error{};
   std::string bytes{};
-  MomentCursor next{};  // at the end its partition is kPartitions
+  MomentCursor next{};    // at the end its partition is kPartitions
+  uint64_t activity = 0;  // grows with each command and change at the source; 0 if it is unknown
 };
 
 // ---- backups
 
 struct BackupStatus {
-  int64_t taken_ms = 0;        // the newest moment, which may not be stored yet
-  int64_t covered_ms = 0;      // the newest time that can be restored
-  int64_t full_ms = 0;         // the newest full backup
-  int64_t oldest_base_ms = 0;  // no moment is going to have an earlier base
+  int64_t taken = 0;        // the newest moment, which may not be stored yet
+  int64_t covered_ms = 0;   // the newest time that can be restored
+  int64_t full_ms = 0;      // the time of the newest full backup
+  int64_t oldest_base = 0;  // no moment is going to have an earlier base
   uint64_t waiting_bytes = 0;
   std::string error{};
 };
 
+// What the writer has stored, by which other nodes can tell that they see the same location.
+struct StoredHistory {
+  uint64_t history = 0;  // 0 if it writes none, or has release 0.4
+  int64_t newest = 0;    // the newest moment of that history, or 0
+  int64_t covered = 0;   // the moment of `covered_ms`
+};
+
 struct BackupNews {
-  std::vector<uint64_t> series{};  // as in features/backup/own_series.h
+  std::vector<uint64_t> histories{};  // as in features/backup/own_histories.h
   bool is_of_writer = false;
   BackupStatus status{};
-  int64_t before_flush_ms = 0;  // as in LatestBackup
+  int64_t before_flush = 0;  // the moments up to this one were taken before the last flush
+  StoredHistory stored{};
 };
 
 enum class Occasion : uint8_t {
@@ -122,14 +131,36 @@ struct AskBackup {
 
 struct BackupAnswer {
   std::string error{};
-  int64_t moment_ms = 0;  // the newest moment that is taken; for kReading, that is stored
+  int64_t moment = 0;  // the newest moment that is taken; for kReading, that is stored
+  uint64_t history = 0;
+};
+
+// Whether a restore fits into a node.
+struct AskRoom {
+  std::vector<uint64_t> bytes{};  // of its parcels, for each partition
+  std::vector<uint64_t> keys{};
+  uint64_t deleted_thousandths = 0;  // of the present keys, if they go first
+};
+
+struct TellRoom {
+  std::string lack{};  // what the node would need, and what it has; or ""
+};
+
+// ---- jobs
+
+struct AskJob {
+  uint64_t job = 0;
+};
+
+struct TellJob {
+  bool runs = false;
 };
 
 // Each mailbox gets this from its own node when the link to the "sender" has broken.
 struct LinkLost {};
 
 using MomentMessage = std::variant<MomentStep, StepAnswer, AskPieces, Pieces, BackupNews, AskBackup,
-                                   BackupAnswer, LinkLost>;
+                                   BackupAnswer, LinkLost, AskRoom, TellRoom, AskJob, TellJob>;
 
 struct MomentEnvelope {
   uint64_t to_mailbox = 0;

@@ -16,6 +16,7 @@ std::string MomentReader::Take(Now now) {
       GiveUp(from.node, pieces == nullptr ? "is lost" : pieces->error);
     } else if (from.node == source_ && is_asking()) {
       read = std::move(pieces->bytes);
+      activity_ = pieces->activity;
       Advance(std::move(pieces->next));
     }
   }
@@ -32,11 +33,27 @@ std::string MomentReader::Ask(uint64_t bytes, Now now) {
   return "";
 }
 
+// A page that the source has split meanwhile may now stand before the cursor. Only that node's own
+// changes are sure to have it.
+void MomentReader::GoOnFrom(const Place& place, const MomentReader& changes) {
+  done_ = place.done;
+  if (place.cursor.store_key.empty()) return;
+  const auto partition = cluster::PartitionSet().set(place.cursor.partition);
+  const auto sent = changes.sent_by_.find(place.source);
+  if (sent == changes.sent_by_.end() || (sent->second & partition).none() ||
+      !sources_.contains(place.source))
+    return;
+  source_ = place.source;
+  ask_ = {moment_.id(), reading_, BitsOfPartitions(partition), place.cursor};
+}
+
 void MomentReader::Advance(MomentCursor next) {
   asked_us_.reset();
   for (auto partition = ask_.from.partition;
        partition < std::min<int>(next.partition, cluster::kPartitions); ++partition) {
-    if (HasPartition(ask_.partitions, partition)) done_.set(partition);
+    if (!HasPartition(ask_.partitions, partition)) continue;
+    done_.set(partition);
+    sent_by_[*source_].set(partition);
   }
   if (next.partition >= cluster::kPartitions) source_.reset();
   ask_.from = source_ ? std::move(next) : MomentCursor{};

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -12,6 +13,17 @@ namespace cartwheel::server {
 
 class MomentReader {
  public:
+  // How far a reading has got. The cursor is in a partition that `source` has begun to send.
+  struct Place {
+    cluster::PartitionSet done{};
+    cluster::NodeId source = cluster::kNoNode;
+    MomentCursor cursor{};
+
+    bool has_begun(cluster::Partition partition) const {
+      return done[partition] || (partition == cursor.partition && !cursor.store_key.empty());
+    }
+  };
+
   // `moment` has been taken, and must outlive this object. With kChanges, a partition whose changes
   // no source knows is read whole.
   MomentReader(const Moment& moment, Reading reading)
@@ -22,6 +34,13 @@ class MomentReader {
   std::string Ask(uint64_t bytes, Now now);
   // Returns the pieces that have come.
   std::string Take(Now now);
+
+  Place place() const { return {done_, source_.value_or(cluster::kNoNode), ask_.from}; }
+  // Leaves out what a reading of kRecords has got from an earlier moment. `changes` has read the
+  // changes since then. Call it first.
+  void GoOnFrom(const Place& place, const MomentReader& changes);
+  // Returns Pieces::activity of the last answer.
+  uint64_t activity() const { return activity_; }
 
   bool is_done() const { return done_.all(); }
   size_t partitions_done() const { return done_.count(); }
@@ -44,6 +63,8 @@ class MomentReader {
   AskPieces ask_;
   std::optional<int64_t> asked_us_;
   std::string trouble_;
+  uint64_t activity_ = 0;
+  std::map<cluster::NodeId, cluster::PartitionSet> sent_by_;
 };
 
 }  // namespace cartwheel::server

@@ -6,6 +6,7 @@
 #include "server/blocks/block_runner.h"
 #include "server/calls/cluster_calls.h"
 #include "server/features/moment/piece_maker.h"
+#include "server/stats/statistics.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -35,12 +36,13 @@ struct Moments::Share {
 };
 
 Moments::Moments(const Member& member, cluster::Replica& replica, ClusterCalls* calls,
-                 const BlockRunner& blocks, uint64_t seed)
+                 const BlockRunner& blocks, const Statistics& statistics, uint64_t seed)
     : member_(member),
       replica_(replica),
       calls_(calls),
       blocks_(blocks),
-      post_(member, seed / 2 + kMailboxOfBackups + 1) {}
+      statistics_(statistics),
+      post_(member, seed / 2 + kMailboxOfJobs + 1) {}
 
 Moments::~Moments() {
   replica_.records().SetWatcher(nullptr);
@@ -63,8 +65,8 @@ void Moments::BeforeFlush(std::optional<cluster::Database> database) {
   }
 }
 
-void Moments::ForgetBefore(int64_t base_ms) {
-  bases_.erase(bases_.begin(), bases_.lower_bound(base_ms));
+void Moments::ForgetBefore(int64_t base) {
+  bases_.erase(bases_.begin(), bases_.lower_bound(base));
   if (!bases_.empty()) journal_.ForgetBefore(bases_.begin()->second.mark);
 }
 
@@ -112,7 +114,7 @@ void Moments::On(MailAddress from, const MomentStep& step, Now now) {
     share.state = kResumed;
     mailbox_.Send(from, StepAnswer{.partitions = std::move(share.partitions)});
   } else if (step.kind == kKeep && !share.mark.empty()) {
-    bases_[share.hold.terms.time_ms] = {share.mark, step.sources};
+    bases_[share.hold.terms.number] = {share.mark, step.sources};
     // The writer goes on from one of the newest, and its successor from one of the oldest.
     if (bases_.size() > kMostBases) bases_.erase(std::next(bases_.begin(), kMostBases / 2));
   } else if (step.kind == kRelease) {
@@ -124,8 +126,10 @@ Pieces Moments::Answer(cluster::NodeId from, const AskPieces& ask) {
   const auto found = shares_.find({from, ask.moment});
   if (found == shares_.end() || !found->second->maker) return {.error = "has lost the moment"};
   Share& share = *found->second;
-  return share.maker->Make(
+  Pieces pieces = share.maker->Make(
       ask, [&](cluster::Partition partition) { return ChangesOf(share, partition); });
+  pieces.activity = 1 + statistics_.total_commands_processed + replica_.feed().end();
+  return pieces;
 }
 
 // ---- steps
@@ -163,7 +167,7 @@ void Moments::Advance(const storage::Error* failure, Now now) {
 }
 
 // Returns nullopt if no step has ended; otherwise why it has failed, or "". Without peers, a paused
-// script may have stored some of its changes.
+// script or a restore may have stored some of its changes.
 std::optional<std::string> Moments::TryStep(Share& share) {
   using enum Share::State;
   if (share.state == kDrains && (calls_ == nullptr || IsDrained(share))) {
@@ -171,7 +175,8 @@ std::optional<std::string> Moments::TryStep(Share& share) {
     return "";
   }
   if (share.state != kFreezes ||
-      (calls_ == nullptr ? blocks_.paused() : !member_.node().quiet().Allows()))
+      (calls_ == nullptr ? blocks_.paused() || replica_.block_records().flushing().any()
+                         : !member_.node().quiet().Allows()))
     return std::nullopt;
   if (calls_ != nullptr && !AreCoordinatorsHeld(share))
     return "has a coordinator that this node does not reach";
@@ -222,8 +227,7 @@ void Moments::Freeze(Share& share) {
   if (terms.is_base) {
     replica_.records().SetWatcher(this);
     share.mark = journal_.TakeMark();
-    if (const auto base = bases_.find(terms.base_ms); base != bases_.end())
-      share.base = base->second;
+    if (const auto base = bases_.find(terms.base); base != bases_.end()) share.base = base->second;
   }
   cluster::Teams* const teams = calls_ == nullptr ? nullptr : &member_.node().teams();
   const auto unsettled =

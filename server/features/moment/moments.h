@@ -20,17 +20,18 @@ namespace cartwheel::server {
 
 class BlockRunner;
 class ClusterCalls;
+struct Statistics;
 
 class Moments final : public TurnPart, cluster::RecordWatcher {
  public:
   // All arguments must outlive this object. `calls` is nullptr on a node without peers.
   Moments(const Member& member, cluster::Replica& replica, ClusterCalls* calls,
-          const BlockRunner& blocks, uint64_t seed);
+          const BlockRunner& blocks, const Statistics& statistics, uint64_t seed);
   ~Moments() override;
 
   PostOffice& post() { return post_; }
   // No moment is going to have a base before this one.
-  void ForgetBefore(int64_t base_ms);
+  void ForgetBefore(int64_t base);
   size_t size() const { return shares_.size(); }
 
   void On(cluster::NodeId from, const cluster::MomentTalk& talk, Now /*now*/) {
@@ -71,6 +72,7 @@ class Moments final : public TurnPart, cluster::RecordWatcher {
   cluster::Replica& replica_;
   ClusterCalls* calls_;
   const BlockRunner& blocks_;
+  const Statistics& statistics_;
   PostOffice post_;
   Mailbox mailbox_{post_, kMailboxOfMoments};
   ChangeJournal journal_;

@@ -1,10 +1,8 @@
 #include "server/features/moment/piece.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "cluster/record/container_codec.h"
-#include "cluster/record/new_formats.h"
 
 namespace cartwheel::server {
 
@@ -29,18 +27,6 @@ std::optional<Piece> TakePiece(cluster::ByteReader& in) {
 bool DecodeContainer(std::string_view bytes, cluster::Container& out) {
   if (bytes.empty()) bytes = cluster::kEmptyContainer;
   return cluster::TakeFromMessage(bytes, out) && bytes.empty();
-}
-
-bool HaveNewFormats(std::string_view pieces) {
-  cluster::ByteReader in(pieces);
-  cluster::Container container;
-  while (const auto piece = TakePiece(in)) {
-    if (cluster::HasNewBorder(piece->range) ||
-        (DecodeContainer(piece->container, container) &&
-         std::ranges::any_of(container.elements, cluster::HasNewFormat)))
-      return true;
-  }
-  return false;
 }
 
 std::string FirstStoreKeyOf(size_t partition, cluster::Database database) {

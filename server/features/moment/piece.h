@@ -46,8 +46,6 @@ void AppendPiece(const Piece& piece, std::string& out);
 std::optional<Piece> TakePiece(cluster::ByteReader& in);
 // Returns false if the bytes are ill-formed. `out` has views into them.
 bool DecodeContainer(std::string_view bytes, cluster::Container& out);
-// Whether release 0.4 would misread one of the pieces (new_formats.h).
-bool HaveNewFormats(std::string_view pieces);
 // Returns the smallest store key of the database in the partition, which may be kPartitions.
 std::string FirstStoreKeyOf(size_t partition, cluster::Database database = 0);
 

@@ -38,6 +38,10 @@ constexpr std::string_view kLasting[] = {"dyn-read-only", "notify-keyspace-event
 
 }  // namespace
 
+std::span<const std::string_view> NamesOfSharedOptions() {
+  return kSharedOptions;
+}
+
 SharedOptions::SharedOptions(const Config& config, const Member& member, OptionChanges& changes)
     : config_(config), member_(member), changes_(changes) {
   if (!member.has_peers()) return;

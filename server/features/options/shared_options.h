@@ -5,6 +5,9 @@
 // configuration is older than any that a client has set.
 #pragma once
 
+#include <span>
+#include <string_view>
+
 #include "cluster/wire/client_news.h"
 #include "server/config/config.h"
 #include "server/features/options/option_changes.h"
@@ -13,6 +16,8 @@
 #include "server/text/replicated_register.h"
 
 namespace cartwheel::server {
+
+std::span<const std::string_view> NamesOfSharedOptions();
 
 class SharedOptions final : public TurnPart {
  public:

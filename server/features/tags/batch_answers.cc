@@ -69,6 +69,7 @@ std::string_view BatchAnswers::FindObstacle() const {
         std::ranges::count(node.ring().OwnersOf(partition), node.self()) > 0)
       return "rebuilds its data";
   }
+  if (HasFlush()) return "has an unfinished flush or restore";
   if (HasBlockOnPausedKey()) return "has an unfinished block on a paused key";
   if (member_.tagging().change->step == cluster::Retagging::Step::kMoves) return {};
   if (!node.peers().version().AllSpeak(cluster::kExactProtocol))
@@ -78,6 +79,14 @@ std::string_view BatchAnswers::FindObstacle() const {
     return !node.routing().Serves(each.node);
   };
   return std::ranges::any_of(node.ring().members(), is_away) ? "does not reach all members" : "";
+}
+
+// The parcels of a restore have keys with their old names.
+bool BatchAnswers::HasFlush() const {
+  return replica_.block_records().flushing().any() ||
+         std::ranges::any_of(calls_.coordinator().holds().held(), [](const auto& each) {
+           return cluster::FlushedBy(each.first.second).any();
+         });
 }
 
 bool BatchAnswers::HasBlockOnPausedKey() const {

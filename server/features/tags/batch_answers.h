@@ -40,6 +40,7 @@ class BatchAnswers {
 
   cluster::TellBatch Answer(const cluster::AskBatch& ask, int64_t now_ms);
   std::string_view FindObstacle() const;
+  bool HasFlush() const;
   bool HasBlockOnPausedKey() const;
   std::vector<StoredKey> ListOldNames(cluster::ScanPlace& until);
   uint64_t BytesOf(const cluster::KeyRef& ref);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/config/config_table.h"
+#include "server/features/transfer/side_states.h"
 #include "server/features/transfer/source_info.h"
 #include "server/features/transfer/talk.h"
 #include "server/table/command.h"
@@ -148,6 +149,7 @@ std::string Assess(const SourceFacts& source, const Config& config, bool is_one_
   std::vector<std::string> facts = {
       fmt::format("{}; primaries: {}; keys: {}; memory: {}; commands in use: {}", source.server,
                   source.primaries, source.keys, FormatBytes(source.memory), source.calls.size())};
+  facts.push_back(WhatImportsLack());
   for (const std::string& name : source.modules) facts.push_back("module " + ShownWord(name));
   for (const auto& [type, of_type] : source.types) {
     facts.push_back(fmt::format("{}: {} keys in the sample", ShownWord(type), of_type.keys));

@@ -6,6 +6,7 @@
 
 #include "server/features/transfer/file_import.h"
 #include "server/features/transfer/redis_import.h"
+#include "server/features/transfer/side_states.h"
 #include "server/peers/node_driver.h"
 #include "server/text/log.h"
 
@@ -76,7 +77,8 @@ void Importer::Work(Now now) {
   if (import_ == nullptr) return;
   const ImportState before = status_.state;
   has_begun_ = has_begun_ || member_.is_formed();
-  const bool more = !status_.is_over() && has_begun_ && Exchange(now);
+  const bool may_run = !status_.is_over() && has_begun_ && MayRun();
+  const bool more = may_run && Exchange(now);
   if (status_.is_over()) {
     End(now);
   } else if (from_redis_ != nullptr && status_.state != before) {
@@ -87,7 +89,17 @@ void Importer::Work(Now now) {
                       "CUTOVER ends it",
                       status_.counts.keys));
   }
-  due_us_ = more ? 0 : now.monotonic_us + kLookUs;
+  due_us_ = more ? 0 : now.monotonic_us + (may_run || !has_begun_ ? kLookUs : kLookUs / 20);
+}
+
+// Release 0.4 knows no jobs.
+bool Importer::MayRun() {
+  if (!replica_.are_members_exact()) return true;
+  const std::optional<std::string>& refusal = job_.Hold();
+  if (!refusal || refusal->empty()) return refusal.has_value();
+  status_.state = ImportState::kFailed;
+  status_.error = *refusal;
+  return false;
 }
 
 bool Importer::Exchange(Now now) {
@@ -102,6 +114,7 @@ bool Importer::Exchange(Now now) {
 
 void Importer::End(Now now) {
   import_.reset();
+  job_.End();
   from_redis_ = nullptr;
   has_begun_ = false;
   caller_.Answer(clients_, status_.error, now, status_.remark);
@@ -112,6 +125,7 @@ void Importer::End(Now now) {
     counts += fmt::format("; left out: {} {}", count, what);
   if (status_.state == ImportState::kDone) {
     lifecycle_.set_loading(false);
+    LogNotice(WhatImportsLack());
     if (!status_.remark.empty()) LogWarning(status_.remark);
     return LogNotice("the import is done: " + counts);
   }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "server/core/own_client.h"
+#include "server/features/job/import_job.h"
 #include "server/features/transfer/import.h"
 #include "server/features/transfer/source_map.h"
 #include "server/invoke/lifecycle.h"
@@ -17,13 +18,14 @@ class Importer {
  public:
   // All arguments outlive it.
   Importer(Dialer& dialer, const Config& config, cluster::Replica& replica, const Member& member,
-           Clients& clients, Lifecycle& lifecycle)
+           Clients& clients, Lifecycle& lifecycle, Jobs& jobs)
       : dialer_(dialer),
         config_(config),
         replica_(replica),
         member_(member),
         clients_(clients),
-        lifecycle_(lifecycle) {}
+        lifecycle_(lifecycle),
+        job_(jobs) {}
 
   // Each returns why it cannot be done, or "". Then the caller gets its reply later: ...
   // ... when the source has accepted its replica, ...
@@ -45,6 +47,7 @@ class Importer {
  private:
   std::string WhyNotBegin() const;
   void Begin(std::unique_ptr<Import> import, std::string source, ImportStatus::State state);
+  bool MayRun();
   bool Exchange(Now now);
   void End(Now now);
 
@@ -54,6 +57,7 @@ class Importer {
   const Member& member_;
   Clients& clients_;
   Lifecycle& lifecycle_;
+  ImportJob job_;
   int64_t due_us_ = INT64_MAX;
   std::unique_ptr<Import> import_;
   RedisImport* from_redis_ = nullptr;  // the same

@@ -12,7 +12,7 @@ std::string MomentExport::Work(RdbWriter& rdb, Progress& progress, Now now) {
   if (!reader_) reader_.emplace(*moment_, Reading::kKeys);
   kept_ += reader_->Take(now);
   if (reader_->AtRisk().none() || kept_.size() > kMostKept) attempts_left_ = 0;
-  if (attempts_left_ == 0) rdb.AddPieces(std::exchange(kept_, {}), moment_->terms().time_ms);
+  if (attempts_left_ == 0) rdb.AddPieces(std::exchange(kept_, {}), moment_->time_ms());
   if (!rdb.error().empty()) return rdb.error();
   progress.Update(reader_->partitions_done(), cluster::kPartitions, now.monotonic_us);
   if (reader_->is_done()) rdb.End();

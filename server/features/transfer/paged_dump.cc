@@ -12,28 +12,12 @@ namespace cartwheel::server {
 
 PagedDump::PagedDump(const cluster::Container& root, const EncodingLimits& limits,
                      std::string_view filter)
-    : limits_(limits),
-      cleared_(cluster::DecodeCleared(root.paging->cleared)),
-      drafts_(cluster::DecodeDrafts(root.paging->cleared)),
-      eras_(root),
-      filter_(filter) {}
-
-void PagedDump::Hide(cluster::Container& page) const {
-  cluster::DropCleared(page, cleared_);
-  if (!drafts_.empty() || eras_.hides_any())
-    cluster::DropIf(page,
-                    [this](cluster::Dot dot) { return drafts_.Covers(dot) || eras_.Hides(dot); });
-}
+    : limits_(limits), pages_(root, !filter.empty()), filter_(filter) {}
 
 void PagedDump::Count(cluster::Container& page) {
-  Hide(page);
-  for (size_t i = 0; i < items_.size(); ++i) {
-    cluster::SmallCollection items(&page, cluster::kCollectionTypes[i], {});
-    items_[i] += items.size();
-    if (items.type() == cluster::Type::kChunkedString) has_anchor_ |= items.Find("").has_value();
-    if (items.type() == cluster::Type::kStream)
-      items.ForEach([this](const cluster::Item& item) { CountOfStream(item); });
-  }
+  pages_.Count(page);
+  cluster::SmallCollection(&page, cluster::Type::kStream, {})
+      .ForEach([this](const cluster::Item& item) { CountOfStream(item); });
   const cluster::ExpireAt due = cluster::FieldsDue(page);
   if (due != cluster::kNoExpiry && (!has_expiring_fields() || due < first_expiry_))
     first_expiry_ = due;
@@ -50,14 +34,11 @@ void PagedDump::CountOfStream(const cluster::Item& item) {
 }
 
 std::string PagedDump::Begin(bool with_field_expiries) {
-  const auto is_shown = [this](cluster::Type type) {
-    if (!filter_.empty()) return type == cluster::Type::kChunkedFilter;
-    return items_[shown_] > 0 && (type != cluster::Type::kChunkedString || has_anchor_);
-  };
-  while (shown_ < items_.size() && !is_shown(cluster::kCollectionTypes[shown_])) ++shown_;
   std::string out;
-  if (shown_ == items_.size()) return out;
-  const cluster::Type type = cluster::kCollectionTypes[shown_];
+  const auto shown = pages_.ShownType();
+  if (!shown) return out;
+  const cluster::Type type = type_ = *shown;
+  items_left_ = pages_.ItemsOf(type);
   if (type == cluster::Type::kStream) {
     out += static_cast<char>(FormOfStream(stream_.has_producers, limits_));
     AppendRdbLength(stream_.nodes, out);
@@ -70,19 +51,18 @@ std::string PagedDump::Begin(bool with_field_expiries) {
   } else {
     const bool expires = with_field_expiries && type == cluster::Type::kHash;
     table_.emplace(type, expires ? first_expiry_ : cluster::kNoExpiry, limits_)
-        .Begin(items_[shown_], out);
+        .Begin(items_left_, out);
   }
   return out;
 }
 
 void PagedDump::Append(cluster::Container& page, std::string& out) {
-  Hide(page);
-  cluster::SmallCollection(&page, cluster::kCollectionTypes[shown_], {})
-      .ForEach([&](const cluster::Item& item) {
-        --items_[shown_];
-        if (whole_) return whole_->Append(item);
-        table_ ? table_->Append(item, out) : AppendOfStream(item, out);
-      });
+  pages_.Hide(page);
+  cluster::SmallCollection(&page, type_, {}).ForEach([&](const cluster::Item& item) {
+    --items_left_;
+    if (whole_) return whole_->Append(item);
+    table_ ? table_->Append(item, out) : AppendOfStream(item, out);
+  });
 }
 
 void PagedDump::AppendOfStream(const cluster::Item& item, std::string& out) {
@@ -129,7 +109,7 @@ bool PagedDump::End(std::string& out) {
     AppendStreamEnd(FormOfStream(stream_.has_producers, limits_), rest, stream_.length,
                     stream_.first_id, out);
   }
-  return items_[shown_] == 0;
+  return items_left_ == 0;
 }
 
 }  // namespace cartwheel::server

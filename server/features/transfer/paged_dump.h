@@ -4,7 +4,6 @@
 // A JSON document and chunks are kept whole, since their dumps are strings.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -12,9 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/record/cleared.h"
 #include "cluster/record/container.h"
-#include "cluster/record/eras.h"
+#include "server/features/transfer/shown_pages.h"
 #include "server/ops/dumped_collection.h"
 #include "server/ops/dumped_stream.h"
 
@@ -36,23 +34,19 @@ class PagedDump {
   bool End(std::string& out);
 
  private:
-  void Hide(cluster::Container& page) const;
   void CountOfStream(const cluster::Item& item);
   void AppendOfStream(const cluster::Item& item, std::string& out);
   void EndNode(std::string& out);
   void EndWhole(std::string& out);
 
   EncodingLimits limits_;
-  cluster::Cleared cleared_;
-  cluster::Context drafts_;
-  cluster::Eras eras_;
-  std::array<uint64_t, std::size(cluster::kCollectionTypes)> items_{};
-  size_t shown_ = 0;  // the index of the type that commands show
+  ShownPages pages_;
+  cluster::Type type_ = cluster::Type::kString;  // the one that commands show
+  uint64_t items_left_ = 0;
   cluster::ExpireAt first_expiry_ = cluster::kNoExpiry;
   std::optional<TableDump> table_;
   std::optional<cluster::ElementsChange> whole_;
   std::string filter_;
-  bool has_anchor_ = false;
 
   struct OfStream {
     bool has_producers = false;

@@ -4,7 +4,7 @@
 
 namespace cartwheel::server {
 
-void SourceClient::Add(Words args, bool may_fail) {
+void SourceClient::Add(Args args, bool may_fail) {
   if (link_ == nullptr || (link_->end && !is_asking())) {
     link_ = dialer_.Dial(address_);
     replies_ = {};

@@ -27,6 +27,7 @@ class SourceClient {
   void Ask(Words args) { Add(args, /*may_fail=*/false); }
   // The same, but its error is an answer like any other.
   void Try(Words args) { Add(args, /*may_fail=*/true); }
+  void TryAll(Args args) { Add(args, /*may_fail=*/true); }
   bool is_asking() const { return !may_fail_.empty(); }
   // Returns the round's replies, or why it has failed; nullopt while some are missing.
   std::optional<Answers> Take(int64_t now_us);
@@ -38,7 +39,7 @@ class SourceClient {
   void TryWithoutPasswordToo() { needs_login_ = false; }
 
  private:
-  void Add(Words args, bool may_fail);
+  void Add(Args args, bool may_fail);
   Answers GiveUp(const std::string& what);
 
   Dialer& dialer_;

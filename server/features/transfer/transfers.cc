@@ -8,9 +8,10 @@
 
 namespace cartwheel::server {
 
-Transfers::Transfers(Server& server, const CoreParts& core, PostOffice& post, const KeyNews& news)
+Transfers::Transfers(Server& server, const CoreParts& core, PostOffice& post, Jobs& jobs,
+                     const KeyNews& news)
     : own_links(server),
-      importer(dialer, core.config, core.replica, core.member, core.clients, core.lifecycle),
+      importer(dialer, core.config, core.replica, core.member, core.clients, core.lifecycle, jobs),
       inspector(core.clients),
       exporter(core.config, post, core.blocks, core.clients, core.options.seed),
       replicas(core.config, core.replica, core.member, core.clients, core.subscribers, news),

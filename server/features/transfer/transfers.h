@@ -18,7 +18,8 @@ namespace cartwheel::server {
 
 struct Transfers final : TurnPart {
   // All that the arguments refer to must outlive this object.
-  Transfers(Server& server, const CoreParts& core, PostOffice& post, const KeyNews& news);
+  Transfers(Server& server, const CoreParts& core, PostOffice& post, Jobs& jobs,
+            const KeyNews& news);
 
   Dialer dialer;
   OwnLinks own_links;

@@ -140,6 +140,20 @@ TEST_F(ChunksInACut, ADeletionWinsOverAChangeAndLeavesNothing) {
     EXPECT_TRUE(cluster_.at(node).server().parts().replica.IsEmpty()) << node;
 }
 
+TEST_F(ChunksInACut, AStringThatAScriptHasChangedIsDecidedInEachForm) {
+  Say(0, "SET plain short");
+  Say(0, "SETRANGE paged 0 " + long_);
+  Say(0, "SETBIT small 8000000 1");
+  for (const std::string key : {"plain", "paged", "small"})
+    Say(0, R"~(EVAL "redis.call('setrange', KEYS[1], 3, 'b')" 1 )~" + key);
+  Say(0, R"~(EVAL "redis.call('setrange', KEYS[1], 30000, 'b')" 1 new)~");
+  cluster_.Advance(kSecond);
+  cluster_.CutOff(2);
+  cluster_.Advance(2 * kSecond);
+  for (const std::string key : {"plain", "paged", "small", "new"})
+    EXPECT_EQ(Say(2, "DYN.QUORUM R 1 W 1 DEL " + key), "-NOREPLICAS") << key;
+}
+
 TEST_F(ChunksInACut, WhatIsLeftOfAChangeIsNoPartOfALaterString) {
   Say(0, "SETRANGE s 0 " + long_);
   Race({"SETRANGE s 5000 changed"}, {"SET s other PX 5000"});

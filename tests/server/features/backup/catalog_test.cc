@@ -1,14 +1,13 @@
 #include "server/features/backup/catalog.h"
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cluster/record/container_codec.h"
 #include "server/features/backup/pruning.h"
-#include "server/features/moment/piece.h"
 #include "tests/storage/storage_testing.h"
 
 namespace cartwheel::server::catalog_test {
@@ -19,37 +18,58 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-// Full backups at 10 and 40, changes every 10 up to 60, and flushes at 20 and 50.
+// The history 1 has full backups at 10 and 40, changes every 10 up to 60, and flushes at 20 and 50.
+// A moment's time is its number.
 class BackupFiles : public testing::Test {
  protected:
   BackupFiles() {
+    Begin({.id = 1, .first = 10}, {60, 60, 40, 40, 50});
     for (const BackupName& name : names_) Write(name.Text());
-    EXPECT_TRUE(WriteLatest(*store_, {1, 60, 40, 50}));
+  }
+  static BackupName Name(int64_t number, int64_t base = 0, Occasion occasion = {},
+                         uint64_t history = 1) {
+    return {History{.id = history}.folder(), number, number, base, number, occasion};
+  }
+  void Begin(const History& history, const HistoryTip& tip) {
+    EXPECT_TRUE(history.Write(*store_));
+    if (tip.newest != 0) SetTip(history.id, tip);
+  }
+  void SetTip(uint64_t history, const HistoryTip& tip) {
+    EXPECT_TRUE(store_->Put(History{.id = history}.FileOf(tip), ""));
+  }
+  // Adds a history that has one full backup.
+  void Continue(uint64_t id, Lineage parents, int64_t number, bool is_takeover = false) {
+    Begin({id, number, is_takeover, std::move(parents)}, {number, number, number, number, 0});
+    Write(Name(number, 0, {}, id).Text());
   }
   void Write(const std::string& name) {
     EXPECT_TRUE(WriteBackupFile(*store_, name, BackupHead().Encode()));
   }
-  std::string ChainFor(RestoreTime when) {
-    const auto chain = Catalog::Read(*store_)->ChainFor(when);
+  std::string ChainFor(RestoreTime when, const HistoryChoice& choice = {}) {
+    const auto chain = Catalog::Read(*store_, choice).and_then([when](const Catalog& catalog) {
+      return catalog.ChainFor(when);
+    });
     if (!chain) return chain.error();
-    std::string times;
-    for (const BackupName& name : *chain) times += std::to_string(name.time_ms) + ' ';
-    return times;
+    std::string numbers;
+    for (const BackupName& name : *chain) numbers += std::to_string(name.number) + ' ';
+    return numbers;
   }
   std::vector<std::string> Faults() { return Catalog::Read(*store_)->Faults(); }
 
-  const std::vector<BackupName> names_{{10},    {20, 10, Occasion::kFlush}, {30, 20},
-                                       {40},    {50, 40, Occasion::kFlush}, {60, 50},
-                                       {40, 30}};
+  const std::vector<BackupName> names_{Name(10),    Name(20, 10, Occasion::kFlush), Name(30, 20),
+                                       Name(40),    Name(50, 40, Occasion::kFlush), Name(60, 50),
+                                       Name(40, 30)};
   storage::TempDirectory directory_;
   std::unique_ptr<FileStore> store_ = NewFileStore(directory_.path());
 };
 
 TEST_F(BackupFiles, ATimeNeedsTheLastFullBackupAndTheChangesSince) {
-  Write("changes/notes.txt");
+  Write(names_[0].folder + "changes/notes.txt");
   EXPECT_EQ(ChainFor({kAt, 39}), "10 20 30 ");
   EXPECT_EQ(ChainFor({kLatest}), "40 50 60 ");
   EXPECT_EQ(ChainFor({kBeforeFlush}), "40 50 ");
+  EXPECT_EQ(ChainFor({kMoment, 20}), "10 20 ");
+  EXPECT_THAT(ChainFor({kMoment, 21}), HasSubstr("not in the backups any more"));
   EXPECT_THAT(ChainFor({kAt, 9}), HasSubstr("begin after"));
   EXPECT_THAT(Faults(), IsEmpty());
 }
@@ -62,6 +82,8 @@ TEST_F(BackupFiles, EachMissingFileThatATimeNeedsIsNamed) {
                 HasSubstr(name.time_ms == 40 ? "10 20 30 40" : "is missing"));
     Write(name.Text());
   }
+  ASSERT_TRUE(store_->Delete(History{.id = 1}.file()));
+  EXPECT_THAT(Faults(), ElementsAre("the file histories/0000000000000001 is missing"));
 }
 
 TEST_F(BackupFiles, NoEarlierFlushStandsInForAMissingOne) {
@@ -69,18 +91,19 @@ TEST_F(BackupFiles, NoEarlierFlushStandsInForAMissingOne) {
   EXPECT_THAT(ChainFor({kBeforeFlush}), HasSubstr("is missing"));
 }
 
-TEST_F(BackupFiles, AFlushWithoutItsOwnMomentGetsTheLastOneBeforeIt) {
-  ASSERT_TRUE(WriteLatest(*store_, {1, 60, 40, 45}));
-  EXPECT_EQ(ChainFor({kBeforeFlush}), "40 ") << "the moment at 50 came too late";
-  EXPECT_EQ(ChainFor({kBeforeFlush, 60}), "40 50 60 ");
+TEST_F(BackupFiles, AnUnfinishedFullBackupIsNoDamage) {
+  Begin({.id = 3, .first = 70, .parents = {{1, 60}}}, {});
+  for (const std::string& name : {Name(70, 0, {}, 3).OfPart(1), Name(80, 70, {}, 3).Text()})
+    Write(name);
+  EXPECT_THAT(Catalog::Read(*store_, {.named = 3})->Faults(), IsEmpty());
+  EXPECT_EQ(ChainFor({kLatest}, {.own = {1, 3}}), "40 50 60 ");
 }
 
-TEST_F(BackupFiles, AnUnfinishedFullBackupIsNoDamage) {
-  for (const std::string& name :
-       {BackupName{70}.OfBegun(), BackupName{70}.OfPart(1), BackupName{80, 70}.Text()})
-    Write(name);
-  EXPECT_THAT(Faults(), IsEmpty());
-  EXPECT_EQ(ChainFor({kLatest}), "40 50 60 ");
+TEST_F(BackupFiles, TwoFilesOfOneMomentAreNotChosenBetween) {
+  BackupName twin = names_[5];
+  ++twin.time_ms;
+  Write(twin.Text());
+  EXPECT_THAT(ChainFor({kLatest}), HasSubstr("two files"));
 }
 
 TEST_F(BackupFiles, EachFlippedByteAndAnotherNameAreNoticed) {
@@ -97,30 +120,39 @@ TEST_F(BackupFiles, EachFlippedByteAndAnotherNameAreNoticed) {
   EXPECT_FALSE(VerifyBackup(*store_, names_[1]));
 }
 
-TEST_F(BackupFiles, AFileWithAPackedArrayIsKnownAndIsRead) {
-  using namespace std::string_view_literals;
-  const auto pieces_with = [](std::string_view name) {
-    const cluster::Dot dot{cluster::ActorId{1}, 1};
-    cluster::Container document;
-    cluster::Put(document, cluster::Element{
-                               .dot = dot, .hlc = {}, .type = cluster::Type::kJson, .name = name});
-    std::string container;
-    cluster::EncodeToMessage(document, container);
-    std::string pieces;
-    AppendPiece({Piece::Kind::kRecord, FirstStoreKeyOf(0), {}, container}, pieces);
-    return pieces;
-  };
-  const std::string plain = pieces_with("\0\0\0\0\0\0\1\x80\0\0\0\0\0"sv);
-  EXPECT_FALSE(HaveNewFormats(plain));
-  EXPECT_TRUE(HaveNewFormats(plain + pieces_with("\0\0\0\0\0\0\1\0r\0\0\0\0\0\0"sv)));
-  ASSERT_TRUE(WriteBackupFile(*store_, names_[0].Text(), BackupHead().Encode(), true));
-  EXPECT_TRUE(ReadBackup(*store_, names_[0], [](std::string_view) { return OrError<>(); }));
+// ---- histories
+
+TEST_F(BackupFiles, AHistoryHasTheMomentsOfItsParentUpToItsOwnBeginning) {
+  Continue(3, {{1, 30}}, 35, /*is_takeover=*/true);
+  EXPECT_EQ(ChainFor({kLatest}), "35 ") << "the former cluster has written 60 too late";
+  EXPECT_EQ(ChainFor({kAt, 34}), "10 20 30 ");
+  EXPECT_EQ(ChainFor({kLatest}, {.own = {1}}), "40 50 60 ");
 }
 
+TEST_F(BackupFiles, ANewClusterIsToldToChooseBetweenAnOriginalAndItsCopy) {
+  Continue(3, {{1, 60}}, 70);
+  EXPECT_EQ(ChainFor({kLatest}), "70 ");
+  SetTip(1, {80, 80, 40, 40, 50});
+  Write(Name(80, 60).Text());
+  EXPECT_THAT(ChainFor({kLatest}), HasSubstr("add HISTORY and one of: 0000000000000001 up to"));
+  EXPECT_EQ(ChainFor({kLatest}, {.named = 1}), "40 50 60 80 ");
+  EXPECT_EQ(ChainFor({kLatest}, {.own = {1, 3}}), "70 ");
+}
+
+TEST_F(BackupFiles, ALocationThatIsBehindTheWriterIsRefused) {
+  EXPECT_EQ(ChainFor({kLatest}, {.written = {1, 60}}), "40 50 60 ");
+  for (const StoredHistory written : {StoredHistory{1, 61}, StoredHistory{3, 5}})
+    EXPECT_THAT(ChainFor({kAt, 30}, {.written = written}), HasSubstr("must share the location"));
+}
+
+// ---- pruning
+
 TEST_F(BackupFiles, PruningKeepsWhatTheOldestTimeNeeds) {
-  EXPECT_EQ(PruneBackups(*store_, 39), 40);
-  EXPECT_EQ(ChainFor({kAt, 39}), "10 20 30 ");
-  EXPECT_EQ(PruneBackups(*store_, 1000), 40);
+  for (const OldestKept oldest : {OldestKept{39, 1000}, OldestKept{1000, 39}}) {
+    EXPECT_EQ(PruneBackups(*store_, 1, oldest), 40);
+    EXPECT_EQ(ChainFor({kAt, 39}), "10 20 30 ");
+  }
+  EXPECT_EQ(PruneBackups(*store_, 1, {1000, 1000}), 40);
   EXPECT_EQ(Catalog::Read(*store_)->Finished().size(), 3U);
   EXPECT_EQ(ChainFor({kLatest}), "40 50 60 ");
   EXPECT_THAT(Faults(), IsEmpty());
@@ -128,8 +160,19 @@ TEST_F(BackupFiles, PruningKeepsWhatTheOldestTimeNeeds) {
 
 TEST_F(BackupFiles, NoBackupIsPrunedInFavourOfABrokenOne) {
   ASSERT_TRUE(store_->Put(names_[3].Text(), "broken"));
-  EXPECT_FALSE(PruneBackups(*store_, 1000));
+  EXPECT_FALSE(PruneBackups(*store_, 1, {1000, 1000}));
   EXPECT_EQ(ChainFor({kAt, 39}), "10 20 30 ");
+}
+
+TEST_F(BackupFiles, PruningTakesAParentOnlyIfNoOtherClusterGoesOnWithIt) {
+  Continue(3, {{1, 50}}, 70);
+  EXPECT_EQ(PruneBackups(*store_, 3, {1000, 1000}), 70);
+  EXPECT_EQ(ChainFor({kAt, 39}, {.named = 1}), "10 20 30 ");
+  Continue(5, {{1, 60}, {3, 70}}, 90, /*is_takeover=*/true);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(PruneBackups(*store_, 5, {1000, 1000}), 90);
+  EXPECT_EQ(Histories::Read(*store_)->all().size(), 1U);
+  EXPECT_FALSE(std::filesystem::exists(directory_ / names_[0].folder));
+  EXPECT_THAT(Faults(), IsEmpty());
 }
 
 }  // namespace

@@ -1,11 +1,10 @@
-// Tells this cluster's backups from those of another cluster. The file `latest` names a *series*, a
-// random number. Each node stores the series that its cluster has begun, and tells its peers.
+// Tells this cluster's backups from those of another cluster. Each node stores the histories
+// (histories.h) that its cluster has begun, and tells its peers.
 //
 // So a cluster that has lost all disks does not take the old backups for its own, and bury them
 // under empty ones. The cluster's id would not do: with `cluster-nodes` it follows from the name.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -15,17 +14,16 @@
 
 namespace cartwheel::server {
 
-class OwnSeries {
+class OwnHistories {
  public:
   // Both references must outlive this object.
-  OwnSeries(storage::Engine& engine, Member& member, uint64_t seed)
+  OwnHistories(storage::Engine& engine, Member& member, uint64_t seed)
       : engine_(engine), member_(member), random_state_(seed) {}
 
   std::vector<uint64_t> All() const;
-  bool Has(uint64_t series) const { return std::ranges::count(All(), series) > 0; }
-  void Add(uint64_t series);
+  void Add(uint64_t history);
   uint64_t AddNew();
-  // Returns whether a series was added since the last call.
+  // Returns whether a history was added since the last call.
   bool TakeNews() { return std::exchange(has_news_, false); }
 
  private:

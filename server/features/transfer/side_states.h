@@ -1,0 +1,36 @@
+// The *side states*: what a cluster has beside its keys. Backups, restores, imports and
+// DYN.IMPORT CHECK all go by this list.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace cartwheel::server {
+
+// The numbers are stored in backups.
+enum class SideState : uint8_t { kFunctions = 0, kUsers = 1, kTagRules = 2, kOptions = 3 };
+
+struct SideStateRow {
+  SideState state;
+  std::string_view name;
+  // With this word a restore brings it. Without a word, each restore of all keys does.
+  std::string_view word;
+  bool is_imported;
+};
+
+inline constexpr SideStateRow kSideStates[] = {
+    {SideState::kFunctions, "functions", "", true},
+    {SideState::kUsers, "users", "USERS", false},
+    {SideState::kTagRules, "tag rules", "", false},
+    {SideState::kOptions, "shared options", "OPTIONS", false}};
+
+inline std::string WhatImportsLack() {
+  std::string names;
+  for (const SideStateRow& row : kSideStates) {
+    if (!row.is_imported) names.append(names.empty() ? "" : ", ").append(row.name);
+  }
+  return "an import does not bring: " + names;
+}
+
+}  // namespace cartwheel::server
