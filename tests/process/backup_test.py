@@ -185,10 +185,10 @@ class Cluster(Case):
 
     def test_tag_rules_and_options_come_back_from_another_location(self):
         old = self.start(4)
-        for words in ("TAG", "ADD", "mail:*", "mail"), ("COMMIT",), ("WAIT", 30):
-            old[0]("CLUSTER", *words)
-            until(lambda: b"mail" in old[0]("CLUSTER", "PLAN") or old[0]("CLUSTER", "TAG", "LIST"))
-        until(lambda: all(node("CLUSTER", "TAG", "LIST") for node in old))
+        old[0]("CLUSTER", "TAG", "ADD", "mail:*", "mail")
+        until(lambda: "mail" in str(old[0]("CLUSTER", "PLAN")))
+        old[0]("CLUSTER", "COMMIT")
+        until(lambda: all(node("CLUSTER", "TAG", "LIST")[1] for node in old))
         old[0]("CONFIG", "SET", "lua-time-limit", 1234)
         old[0]("MSET", *(each for i in range(40) for each in (f"mail:{i}", i)))
         old[0]("DYN.BACKUP", "NOW")

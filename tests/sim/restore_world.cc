@@ -32,6 +32,7 @@ class World {
     std::vector<size_t> regions(options_.nodes, 1);
     std::fill_n(regions.begin(), in_home_, 0);
     cluster_.network().SetRegions(regions, 20'000);
+    cluster_.Tell(std::to_string(in_home_) + " nodes are in the home");
     AwaitCalm();
     if (const std::string plan = Prepare(); result_.violations.empty()) Restore(plan);
     result_.violations.append_range(cluster_.violations());
@@ -223,7 +224,9 @@ class World {
       const std::optional<resp::Reply> values = reader_ ? reader_->TakeReply() : std::nullopt;
       if (!values) continue;
       ++result_.operations;
-      if (!values->elements.empty() && cluster_.node(reader_->node()).sloppy_commands() == 0) {
+      const bool is_exact =
+          options_.nodes == 1 || cluster_.node(reader_->node()).sloppy_commands() == 0;
+      if (!values->elements.empty() && is_exact) {
         ++result_.acknowledged;
         const std::string state = StateOf(*values);
         if (state.empty() || (state == kOld && has_read_restored_))
@@ -257,6 +260,9 @@ class World {
       const resp::Reply list = Call(host, {"LRANGE", "list", "0", "-1"});
       if (!result_.violations.empty()) return;
       states.insert(list.elements.size() == items_ ? StateOf(values) : "");
+      cluster_.Tell("node " + std::to_string(host) + " has strings that are '" + StateOf(values) +
+                    "', and " + std::to_string(list.elements.size()) + " of " +
+                    std::to_string(items_) + " items");
       for (const resp::Reply& item : list.elements)
         states.insert(item.text.substr(0, item.text.find('.')));
     }

@@ -7,6 +7,7 @@
 #include "server/features/moment/moment.h"
 #include "server/features/moment/moments.h"
 #include "server/features/transfer/transfers.h"
+#include "server/invoke/access_control.h"
 #include "server/peers/membership_driver.h"
 #include "server/text/text.h"
 
@@ -109,10 +110,13 @@ Task<OrError<>> RestoreClient::AwaitSwitch() {
   co_return answers.transform([](const auto&) {});
 }
 
-Task<OrError<>> RestoreClient::Run(std::vector<CommandWords> commands) {
-  if (commands.empty()) co_return OrError<>();
-  for (const CommandWords& command : commands)
-    client_.TryAll(std::vector<std::string_view>(command.begin(), command.end()));
+Task<OrError<>> RestoreClient::Run(std::span<const Restoration> restorations) {
+  for (const Restoration& each : restorations) {
+    each.user
+        ? parts_.access.Set(*each.user, parts_.member.ClusterTime(turns_.now()))
+        : client_.TryAll(std::vector<std::string_view>(each.command.begin(), each.command.end()));
+  }
+  if (!client_.is_asking()) co_return OrError<>();
   const SourceClient::Answers answers = co_await AwaitAnswers();
   if (!answers) co_return std::unexpected(answers.error());
   const auto failed = std::ranges::find(*answers, true, &FlatReply::is_error);
@@ -120,7 +124,7 @@ Task<OrError<>> RestoreClient::Run(std::vector<CommandWords> commands) {
 }
 
 // CLUSTER COMMIT would also carry out what an operator has planned, or the cluster has learnt.
-Task<OrError<>> RestoreClient::AddTagRules(std::vector<CommandWords> commands) {
+Task<OrError<>> RestoreClient::AddTagRules(std::span<const Restoration> rules) {
   constexpr int64_t kPatienceUs = 10'000'000;
   MembershipDriver* const members = parts_.member.driver();
   if (members == nullptr || members->membership().topology() == nullptr)
@@ -133,14 +137,14 @@ Task<OrError<>> RestoreClient::AddTagRules(std::vector<CommandWords> commands) {
     return topology() == nullptr || !topology()->planned_rules ? 0
                                                                : topology()->planned_rules->size();
   };
-  size_t rules = parts_.member.tagging().current.rules.size();
-  for (CommandWords& command : commands) {
-    const OrError<> added = co_await Run(std::vector(1, std::move(command)));
+  size_t count = parts_.member.tagging().current.rules.size();
+  for (const Restoration& rule : rules) {
+    const OrError<> added = co_await Run({&rule, 1});
     if (!added) co_return added;
-    for (++rules; planned() < rules && turns_.now_us() < until_us;) co_await turns_.Poll();
+    for (++count; planned() < count && turns_.now_us() < until_us;) co_await turns_.Poll();
   }
   const uint64_t epoch = parts_.member.tagging().epoch;
-  if (planned() != rules) co_return std::unexpected("the members have not planned them in time");
+  if (planned() != count) co_return std::unexpected("the members have not planned them in time");
   const std::string why = members->Request(cluster::CommitPlan{}, turns_.now());
   if (!why.empty()) co_return std::unexpected(why);
   while (parts_.member.tagging().epoch == epoch && turns_.now_us() < until_us)

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
-#include <vector>
 
 #include "server/features/backup/backup_parts.h"
 #include "server/features/backup/restore_request.h"
@@ -33,10 +33,10 @@ class RestoreClient {
   Task<std::string> MarkUndoPoint();
   // Succeeds once no intent of the switch is left.
   Task<OrError<>> AwaitSwitch();
-  // Runs all commands, and returns the first error.
-  Task<OrError<>> Run(std::vector<CommandWords> commands);
-  // Puts the rules in force that the commands plan. It does not wait until keys have moved.
-  Task<OrError<>> AddTagRules(std::vector<CommandWords> commands);
+  // Carries out all of them, and returns the first error.
+  Task<OrError<>> Run(std::span<const Restoration> restorations);
+  // Puts the rules in force. It does not wait until keys have moved.
+  Task<OrError<>> AddTagRules(std::span<const Restoration> rules);
 
  private:
   Task<SourceClient::Answers> AwaitAnswers();

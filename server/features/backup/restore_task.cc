@@ -71,8 +71,8 @@ class RestoreTask final : public BackupTask {
   RestoreClient client_{parts_, request_};
   RestoreJob job_{parts_.jobs};
   std::optional<Progress> progress_;
-  std::map<SideState, std::vector<CommandWords>> commands_;  // that would bring each side state
-  std::string lack_;                                         // of room beside the present keys
+  std::map<SideState, std::vector<Restoration>> restorations_;
+  std::string lack_;  // of room beside the present keys
   uint64_t tagging_epoch_ = 0;
   std::vector<std::string> remarks_;
   std::optional<std::string> reply_;
@@ -204,9 +204,9 @@ OrError<> RestoreTask::Check() {
         fmt::format("the restore needs {} databases, and the option 'databases' is {}", needed,
                     parts_.config.databases));
   for (const SideStateRow& row : kSideStates) {
-    auto commands = CommandsToRestore(row.state, states_[row.state], parts_);
-    if (!commands && request_.Brings(row)) return std::unexpected(commands.error());
-    commands_[row.state] = std::move(commands).value_or(std::vector<CommandWords>());
+    auto all = RestorationsOf(row.state, states_[row.state], parts_);
+    if (!all && request_.Brings(row)) return std::unexpected(all.error());
+    restorations_[row.state] = std::move(all).value_or(std::vector<Restoration>());
   }
   return {};
 }
@@ -229,14 +229,12 @@ RestoreTask::Step RestoreTask::FindRoom() {
 
 std::string RestoreTask::NamesOf(SideState state) {
   constexpr size_t kMostNames = 20;
-  const std::vector<CommandWords>& commands = commands_[state];
-  const auto name_of = [state](const CommandWords& command) {
-    return NameOfRestored(state, command);
-  };
+  const std::vector<Restoration>& all = restorations_[state];
   return fmt::format(
       "{}{}",
-      fmt::join(commands | std::views::take(kMostNames) | std::views::transform(name_of), ", "),
-      commands.size() > kMostNames ? " and more" : "");
+      fmt::join(all | std::views::take(kMostNames) | std::views::transform(&Restoration::name),
+                ", "),
+      all.size() > kMostNames ? " and more" : "");
 }
 
 RestoreTask::Step RestoreTask::Plan() {
@@ -256,7 +254,7 @@ RestoreTask::Step RestoreTask::Plan() {
       lack_.empty() ? "It fits beside the present keys, so one step switches to it."
                     : "The present keys would go first, since " + lack_ + '.'};
   for (const SideStateRow& row : kSideStates) {
-    if (commands_[row.state].empty()) continue;
+    if (restorations_[row.state].empty()) continue;
     lines.push_back(fmt::format("The backup has other {}: {}. {} would restore them.", row.name,
                                 NamesOf(row.state),
                                 request_.Brings(row) ? "This"
@@ -277,13 +275,12 @@ RestoreTask::Step RestoreTask::AddTagRules() {
   BeginStep("waiting for the tag rules");
   const auto* const row =
       std::ranges::find(kSideStates, SideState::kTagRules, &SideStateRow::state);
-  if (request_.Brings(*row) && !commands_[row->state].empty()) {
-    const OrError<> added = co_await client_.AddTagRules(commands_[row->state]);
+  if (request_.Brings(*row) && !restorations_[row->state].empty()) {
+    const OrError<> added = co_await client_.AddTagRules(restorations_[row->state]);
     remarks_.push_back(added ? "These tag rules are in force again: " + NamesOf(row->state)
                              : "These tag rules are not restored, as " + added.error() + ": " +
                                    NamesOf(row->state));
   }
-  commands_.erase(row->state);
   OrError<> checked;
   while (checked && parts_.member.tagging().change) {
     co_await turns_.Poll();
@@ -357,7 +354,10 @@ RestoreTask::Step RestoreTask::Finish() {
   }
   for (const SideStateRow& row : kSideStates) {
     if (!request_.Brings(row) || row.state == SideState::kTagRules) continue;
-    const OrError<> restored = co_await client_.Run(commands_[row.state]);
+    // They may have changed since the plan.
+    const auto due = RestorationsOf(row.state, states_[row.state], parts_);
+    OrError<> restored = due.transform([](const auto&) {});
+    if (due) restored = co_await client_.Run(*due);
     if (!restored)
       remarks_.push_back(fmt::format("Not all {} are restored: {}", row.name, restored.error()));
   }

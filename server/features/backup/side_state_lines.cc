@@ -37,43 +37,48 @@ std::vector<std::string> LinesOfNow(SideState state, const BackupParts& parts) {
   return lines;
 }
 
-OrError<CommandWords> CommandForUser(const std::string& line) {
+OrError<> AddUser(const std::string& line, std::vector<Restoration>& all) {
   const std::vector<std::string_view> words = WordsOfRules(line);
   if (words.size() < 2) return std::unexpected("the backup has a user without a name");
-  if (!User(words[1], false).Apply(Args(words).subspan(2), false))
+  User user(words[1], false);
+  if (!user.Apply(Args(words).subspan(2), false))
     return std::unexpected("the rules of the user " + Quoted(words[1]) + " do not hold here");
-  CommandWords command = {"ACL", "SETUSER", std::string(words[1]), "reset"};
-  command.insert(command.end(), words.begin() + 2, words.end());
-  return command;
+  all.push_back({.name = Quoted(words[1]), .user = std::move(user)});
+  return {};
 }
 
 // A rule of this cluster for the same keys stays as it is.
-OrError<CommandWords> CommandForTagRule(const std::string& line, const cluster::TagRules& present) {
+OrError<> AddTagRule(const std::string& line, const cluster::TagRules& present,
+                     std::vector<Restoration>& all) {
   cluster::ByteReader in(line);
   const std::vector<cluster::TagRule> rules = cluster::TakeRules(in);
   if (!in.ok() || rules.size() != 1)
     return std::unexpected("the backup has an ill-formed tag rule");
   const cluster::TagRule& rule = rules[0];
   if (std::ranges::any_of(present.rules, [&](const auto& own) { return own.HasSameKeys(rule); }))
-    return CommandWords();
-  CommandWords command = {"CLUSTER", "TAG", "ADD", rule.pattern};
+    return {};
+  std::vector<std::string> command = {"CLUSTER", "TAG", "ADD", rule.pattern};
   if (!rule.pattern.contains("{*}")) command.push_back(rule.tag);
   if (rule.database != cluster::kAnyDatabase)
     command.insert(command.end(), {"DB", std::to_string(rule.database)});
-  return command;
+  all.push_back({Quoted(rule.pattern), std::move(command)});
+  return {};
 }
 
-OrError<CommandWords> CommandForLine(SideState state, const std::string& line,
-                                     const BackupParts& parts) {
-  const size_t space = line.find(' ');
+OrError<> AddRestoration(SideState state, const std::string& line, const BackupParts& parts,
+                         std::vector<Restoration>& all) {
   switch (state) {
-    case SideState::kFunctions: return CommandWords{"FUNCTION", "RESTORE", line, "FLUSH"};
-    case SideState::kUsers: return CommandForUser(line);
-    case SideState::kTagRules: return CommandForTagRule(line, parts.member.tagging().current);
-    case SideState::kOptions:
-      return CommandWords{"CONFIG", "SET", line.substr(0, space), line.substr(space + 1)};
+    case SideState::kFunctions:
+      all.push_back({"all libraries", {"FUNCTION", "RESTORE", line, "FLUSH"}});
+      break;
+    case SideState::kUsers: return AddUser(line, all);
+    case SideState::kTagRules: return AddTagRule(line, parts.member.tagging().current, all);
+    case SideState::kOptions: {
+      const std::string name = line.substr(0, line.find(' '));
+      all.push_back({Quoted(name), {"CONFIG", "SET", name, line.substr(line.find(' ') + 1)}});
+    }
   }
-  std::unreachable();
+  return {};
 }
 
 }  // namespace
@@ -84,28 +89,17 @@ SideStateLines SideStatesOfNow(const BackupParts& parts) {
   return states;
 }
 
-OrError<std::vector<CommandWords>> CommandsToRestore(SideState state,
-                                                     const std::vector<std::string>& lines,
-                                                     const BackupParts& parts) {
+OrError<std::vector<Restoration>> RestorationsOf(SideState state,
+                                                 const std::vector<std::string>& lines,
+                                                 const BackupParts& parts) {
   const std::vector<std::string> present = LinesOfNow(state, parts);
-  std::vector<CommandWords> commands;
+  std::vector<Restoration> all;
   for (const std::string& line : lines) {
     if (std::ranges::contains(present, line)) continue;
-    auto command = CommandForLine(state, line, parts);
-    if (!command) return std::unexpected(command.error());
-    if (!command->empty()) commands.push_back(*std::move(command));
+    if (const auto added = AddRestoration(state, line, parts, all); !added)
+      return std::unexpected(added.error());
   }
-  return commands;
-}
-
-std::string NameOfRestored(SideState state, const CommandWords& command) {
-  switch (state) {
-    case SideState::kFunctions: return "all libraries";
-    case SideState::kUsers:
-    case SideState::kOptions: return Quoted(command[2]);
-    case SideState::kTagRules: return Quoted(command[3]);
-  }
-  std::unreachable();
+  return all;
 }
 
 }  // namespace cartwheel::server

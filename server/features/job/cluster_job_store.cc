@@ -77,7 +77,7 @@ Task<OrError<std::string>> ClusterJobStore::Replace(std::string expected, std::s
   Action action = Action::On({0, name}, Action::Kind::kExport);
   const std::vector<Reply> read = co_await attempt.RunOnAnyKeys({&action, 1});
   if (read[0].summary.is_error()) attempt.Fail(read[0]);
-  const auto value = cluster::DecodeChanges(attempt.has_failed() ? "" : read[0].bytes);
+  const auto value = attempt.has_failed() ? std::nullopt : cluster::DecodeChanges(read[0].bytes);
   std::string record(value && !value->empty() ? value->front().bytes() : "");
   const bool skips_look = with != nullptr && IsPlanted(Mutation::kSwitchesWithoutJob);
   if (!attempt.has_failed() && expected != desired && (record == expected || skips_look)) {

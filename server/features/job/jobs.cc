@@ -74,6 +74,7 @@ Task<OrError<std::string>> Jobs::Begin(Job job) {
     if (*found == desired) co_return "";
     expected = *found;
     const std::optional<Job> other = Job::Decode(expected);
+    if (other && other->id == job.id) co_return std::unexpected("this node was out of reach");
     if (!other || other->is_cancelled) continue;
     if (other->kind == Job::Kind::kRestore)
       co_return Describe(*other) + "; DYN.BACKUP CANCEL ends it";

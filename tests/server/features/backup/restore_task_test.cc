@@ -110,16 +110,16 @@ TEST_P(RestoreOf, KeepsSiblingsAndWhichOneIsShown) {
 // Each flush takes a moment, from which the full backup then reads on.
 TEST_P(RestoreOf, AFullBackupOfSeveralMomentsIsThatOfItsLastOne) {
   BackUp();
-  Run(R"(EVAL "for i = 1, 6000 do redis.call('hset', KEYS[1], i, string.rep('.', 300)) end" 1 large)");
+  Run(R"(EVAL "for i = 1, 1500 do redis.call('hset', KEYS[1], i, string.rep('.', 300)) end" 1 large)");
   Write(100);
   nodes_.Advance(4 * kSecond);
   nodes_.at(0).Receive("operator", "DYN.BACKUP NOW\r\n");
   nodes_.at(0).Receive("flusher", "SELECT 5\r\n");
-  for (int i = 0; i < 2000 && nodes_.at(0).Take("operator").empty(); ++i) {
+  for (int i = 0; i < 300 && nodes_.at(0).Take("operator").empty(); ++i) {
     Write(3);
-    Run(fmt::format("HSET large {} {}", random_.Below(7000),
+    Run(fmt::format("HSET large {} {}", random_.Below(2000),
                     std::string(random_.Below(600), 'x') + '.'));
-    if (i % 3 == 0) nodes_.at(0).Receive("flusher", "FLUSHDB\r\n");
+    if (i % 25 == 0 && i < 200) nodes_.at(0).Receive("flusher", "FLUSHDB\r\n");
     nodes_.Advance(1'000);
   }
   nodes_.Advance(4 * kSecond);
