@@ -72,7 +72,7 @@ Task<SourceClient::Answers> RestoreClient::AwaitAnswers() {
 }
 
 Task<OrError<PresentKeys>> RestoreClient::CountKeys() {
-  const cluster::DatabaseSet changed = request_.Changes(parts_.config.databases);
+  const cluster::DatabaseSet changed = request_.Changes();
   PresentKeys present;
   for (int database = 0; database < parts_.config.databases; ++database) {
     client_.Ask({"SELECT", std::to_string(database)});
@@ -100,14 +100,6 @@ Task<OrError<uint64_t>> RestoreClient::CountMatches() {
     count += answers->back().items.size() - 1;
   } while (cursor != "0");
   co_return count;
-}
-
-// A listing counts no owner that has intents of the database.
-Task<OrError<>> RestoreClient::AwaitSwitch() {
-  client_.Ask({"SELECT", std::to_string(request_.into.value_or(request_.database.value_or(0)))});
-  client_.Ask({"DBSIZE"});
-  const SourceClient::Answers answers = co_await AwaitAnswers();
-  co_return answers.transform([](const auto&) {});
 }
 
 Task<OrError<>> RestoreClient::Run(std::span<const Restoration> restorations) {

@@ -31,8 +31,6 @@ class RestoreClient {
   // Makes sure that the restore can be undone: the backups get a moment before it, unless it
   // deletes no key. Returns why the present keys are in no backup, or "".
   Task<std::string> MarkUndoPoint();
-  // Succeeds once no intent of the switch is left.
-  Task<OrError<>> AwaitSwitch();
   // Carries out all of them, and returns the first error.
   Task<OrError<>> Run(std::span<const Restoration> restorations);
   // Puts the rules in force. It does not wait until keys have moved.

@@ -110,9 +110,9 @@ bool RestoreRequest::Brings(const SideStateRow& row) const {
   return row.word.empty() ? is_of_all() && !keeps_present : std::ranges::contains(named, row.state);
 }
 
-cluster::DatabaseSet RestoreRequest::Changes(int databases) const {
+cluster::DatabaseSet RestoreRequest::Changes() const {
   return database ? cluster::DatabaseSet().set(into.value_or(*database))
-                  : cluster::DatabaseSet((uint64_t{1} << databases) - 1);
+                  : cluster::DatabaseSet().set();
 }
 
 std::string RestoreRequest::NameOfKeys() const {

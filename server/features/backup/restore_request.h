@@ -45,8 +45,8 @@ struct RestoreRequest {
   bool is_of_all() const { return !database && !pattern; }
   bool Covers(const cluster::KeyRef& stored) const;
   bool Brings(const SideStateRow& row) const;
-  // Returns those of `databases` whose keys it changes.
-  cluster::DatabaseSet Changes(int databases) const;
+  // Returns the databases whose keys it changes.
+  cluster::DatabaseSet Changes() const;
   // Returns "all keys", or for example: the keys of database 2 that match "a*". These are the
   // present ones that it would delete.
   std::string NameOfKeys() const;

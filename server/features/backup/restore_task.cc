@@ -67,6 +67,7 @@ class RestoreTask final : public BackupTask {
   const BackupOffice& office_;
   RestoreRequest request_;
   const std::optional<Job> orphan_;
+  const cluster::DatabaseSet databases_ = request_.Changes();
   Turns& turns_ = parts_.jobs.turns();
   RestoreClient client_{parts_, request_};
   RestoreJob job_{parts_.jobs};
@@ -328,7 +329,7 @@ RestoreTask::Step RestoreTask::SwitchTo(Job::Stage stage) {
           "), so this restore could not be undone. FORCE deletes them all the same");
     if (!why.empty()) remarks_.push_back("The backups lack the moment before this restore: " + why);
   }
-  Switch with{request_.Changes(parts_.config.databases),
+  Switch with{databases_,
               {.load = is_last ? job_.load() : 0,
                .pattern = request_.pattern.value_or("*"),
                .keeps_present = request_.keeps_present},
@@ -338,17 +339,15 @@ RestoreTask::Step RestoreTask::SwitchTo(Job::Stage stage) {
 
 // The job keeps the parcels from being cleared up, so it lasts until the last one is in place.
 RestoreTask::Step RestoreTask::Finish() {
-  constexpr int64_t kPatienceUs = 10'000'000;
   BeginStep("switching");
-  for (const int64_t until_us = turns_.now_us() + kPatienceUs;
-       !IsPlanted(Mutation::kEndsJobBeforeSweep);) {
-    const OrError<> ended = co_await client_.AwaitSwitch();
-    if (ended) break;
-    if (!reply_ && turns_.now_us() >= until_us)
+  while (!IsPlanted(Mutation::kEndsJobBeforeSweep)) {
+    const OrError<> swept = co_await parts_.jobs.AwaitSweep(databases_);
+    if (swept) break;
+    if (!reply_)
       reply_ = ErrorReply(
                    "UNCERTAIN the restore has switched and goes on, but not all keys are in place "
                    "yet: " +
-                   ended.error())
+                   swept.error())
                    .bytes;
     co_await turns_.Sleep(100'000);
   }

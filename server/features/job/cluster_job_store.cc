@@ -27,6 +27,11 @@ Action ImportOf(std::string_view name, std::string_view changes) {
   return action;
 }
 
+Task<OrError<>> End(BlockAttempt& attempt) {
+  const std::optional<Reply> failure = co_await attempt.End();
+  co_return failure ? std::unexpected(std::string(ErrorTextOf(failure->bytes))) : OrError<>();
+}
+
 class ClusterJobStore final : public JobStore {
  public:
   ClusterJobStore(const CoreParts& core, Turns& turns, uint64_t seed)
@@ -35,6 +40,7 @@ class ClusterJobStore final : public JobStore {
   Task<OrError<std::string>> Replace(std::string expected, std::string desired,
                                      const Switch* with) override;
   Task<OrError<>> Write(std::span<const Parcel> parcels) override;
+  Task<OrError<>> AwaitSweep(cluster::DatabaseSet databases) override;
   bool Coordinates(std::string_view name) const override {
     return member_.is_formed() && member_.node().in_cluster() && member_.node().ring().is_home() &&
            calls_.routing().CoordinatorOf({0, name}) == member_.self();
@@ -89,9 +95,8 @@ Task<OrError<std::string>> ClusterJobStore::Replace(std::string expected, std::s
     co_await attempt.RunOnAnyKeys({&action, 1});
     record = desired;
   }
-  const std::optional<Reply> failure = co_await attempt.End();
-  if (failure) co_return std::unexpected(std::string(ErrorTextOf(failure->bytes)));
-  co_return record;
+  const OrError<> ended = co_await End(attempt);
+  co_return ended.transform([&record] { return record; });
 }
 
 // A block of one team needs no intents, which would be further copies of the parcels.
@@ -116,6 +121,22 @@ Task<OrError<>> ClusterJobStore::Write(std::span<const Parcel> parcels) {
   co_return result;
 }
 
+// A block that reads the flush keys waits for their intents. A listing would not, in another
+// region.
+Task<OrError<>> ClusterJobStore::AwaitSweep(cluster::DatabaseSet databases) {
+  co_await turns_.Sleep(0);
+  if (const std::string why = member_.WhyNotServing(); !why.empty()) co_return std::unexpected(why);
+  const CallOptions options = OptionsInHome();
+  BlockAttempt attempt(calls_, NewHead(), options);
+  std::deque<std::string> keys;
+  std::vector<Action> actions(cluster::kPartitions);
+  for (cluster::Partition partition = 0; partition < cluster::kPartitions; ++partition)
+    actions[partition] = Action::On({0, keys.emplace_back(cluster::FlushKey(partition, databases))},
+                                    Action::Kind::kPresence);
+  co_await attempt.RunOnAnyKeys(actions);
+  co_return co_await End(attempt);
+}
+
 Task<OrError<>> ClusterJobStore::WriteAtOneTeam(std::vector<const Parcel*> parcels) {
   const CallOptions options = OptionsInHome();
   BlockAttempt attempt(calls_, NewHead(), options);
@@ -125,9 +146,7 @@ Task<OrError<>> ClusterJobStore::WriteAtOneTeam(std::vector<const Parcel*> parce
   for (const Parcel* const parcel : parcels)
     actions.push_back(ImportOf(parcel->name, changes.emplace_back(ChangesToStore(parcel->bytes))));
   co_await attempt.RunOnAnyKeys(actions);
-  const std::optional<Reply> failure = co_await attempt.End();
-  if (failure) co_return std::unexpected(std::string(ErrorTextOf(failure->bytes)));
-  co_return OrError<>();
+  co_return co_await End(attempt);
 }
 
 }  // namespace

@@ -38,6 +38,8 @@ class JobStore {
   virtual Task<OrError<std::string>> Replace(std::string expected, std::string desired,
                                              const Switch* with) = 0;
   virtual Task<OrError<>> Write(std::span<const Parcel> parcels) = 0;
+  // Succeeds once no intent of a switch of these databases is left.
+  virtual Task<OrError<>> AwaitSweep(cluster::DatabaseSet databases) = 0;
   // Whether this node is the one to look after the block record.
   virtual bool Coordinates(std::string_view name) const = 0;
 

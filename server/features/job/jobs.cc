@@ -63,6 +63,10 @@ Task<OrError<>> Jobs::Write(std::span<const Parcel> parcels) {
   return Persist<OrError<>>([this, parcels] { return store_->Write(parcels); });
 }
 
+Task<OrError<>> Jobs::AwaitSweep(cluster::DatabaseSet databases) {
+  return Persist<OrError<>>([this, databases] { return store_->AwaitSweep(databases); });
+}
+
 // ---- who runs the job
 
 // An import ends with its runner, but a restore goes on.
@@ -126,11 +130,15 @@ int64_t Jobs::NextDeadline() const {
 void Jobs::Inspect(Now now) {
   using Kind = cluster::BlockRecordName::Kind;
   if (now.monotonic_us < clear_up_at_us_ || (clearing_ && !clearing_->is_done())) return;
+  // The job's record may be damaged.
+  const bool spares_parcels =
+      replica_.block_records().flushing().any() && !IsPlanted(Mutation::kEndsJobBeforeSweep);
   bool has_job = false;
   std::vector<Parcel> parcels;
   for (const auto& [name, record] : replica_.block_records().all()) {
     if (record.name.kind < Kind::kJob || !store_->Coordinates(name)) continue;
-    record.name.kind == Kind::kJob ? void(has_job = true) : parcels.push_back({name});
+    has_job |= record.name.kind == Kind::kJob;
+    if (record.name.kind == Kind::kParcel && !spares_parcels) parcels.push_back({name});
   }
   clear_up_at_us_ = now.monotonic_us + config_.dyn_deadline * 1000;
   if (has_job || !parcels.empty()) clearing_.emplace(ClearUp(has_job, std::move(parcels)));

@@ -29,6 +29,7 @@ class Jobs final : public TurnPart {
                                      const Switch* with = nullptr);
   Task<OrError<std::string>> Read() { return Replace("", ""); }
   Task<OrError<>> Write(std::span<const Parcel> parcels);
+  Task<OrError<>> AwaitSweep(cluster::DatabaseSet databases);
 
   // Makes `job` that of the cluster, and returns "". If another one runs, it returns a text that
   // names it. After an error `job` may have been stored.

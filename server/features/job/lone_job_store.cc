@@ -23,6 +23,10 @@ class LoneJobStore final : public JobStore {
   Task<OrError<std::string>> Replace(std::string expected, std::string desired,
                                      const Switch* with) override;
   Task<OrError<>> Write(std::span<const Parcel> parcels) override;
+  Task<OrError<>> AwaitSweep(cluster::DatabaseSet /*databases*/) override {
+    while (sweeps_ && !has_commit_failed_) co_await turns_.Poll();
+    co_return sweeps_ ? std::unexpected("the data directory takes no changes") : OrError<>();
+  }
   bool Coordinates(std::string_view /*name*/) const override { return true; }
 
   void Tick(Now now) override;
