@@ -28,7 +28,7 @@ existingSecret: ""
 existingTlsSecret: ""
 
 # A bucket for backups, as s3://BUCKET/PREFIX or https://HOST/BUCKET/PREFIX. The Secret NAME-backup, where NAME is that
-# of the StatefulSet, has AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+# of the StatefulSet, has AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. With a role of the service account, it needs only the last.
 backup: ""
 
 # More lines of configuration, such as "appendfsync always".

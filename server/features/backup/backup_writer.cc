@@ -28,7 +28,7 @@ int64_t BackupWriter::Work(Now now) {
   mailbox_.Take();
   if (chain_ && (!archive_.is_open() || (!is_in_office_ && rounds_.empty()))) {
     if (full_ || !archive_.is_open()) Answer(&Asker::is_served, kWriterHasChanged);
-    full_.reset();
+    DropFull();
     rounds_.clear();
     if (!archive_.is_open()) chain_.reset();
   }
@@ -109,7 +109,8 @@ void BackupWriter::BeginRound(Now now) {
   const bool is_due =
       now.monotonic_us >= next_us_ && archive_.changes().bytes() < PartWriter::kMostQueued / 2 &&
       std::ranges::none_of(rounds_, [](const Round& round) { return round.changes.has_value(); });
-  if (!is_due && std::ranges::none_of(askers_, can_be_served)) return;
+  const bool rests = !chain_->has_full && !full_ && now.monotonic_us < chain_->rests_until_us;
+  if ((!is_due || rests) && std::ranges::none_of(askers_, can_be_served)) return;
   next_us_ = now.monotonic_us + kMomentPeriodUs;
   const bool is_whole =
       full_
@@ -119,6 +120,7 @@ void BackupWriter::BeginRound(Now now) {
   Round& round = rounds_.emplace_back(
       parts_.moments.post(),
       MomentTerms{std::max(clock_.NumberAt(now), taken_), base, is_whole, true}, now);
+  round.begins_full = is_whole && !full_;
   for (Asker& asker : askers_) {
     if (!can_be_served(asker)) continue;
     asker.is_served = true;
@@ -160,13 +162,13 @@ void BackupWriter::Take(Round& round, Now now) {
     round.changes.emplace(round.moment, Reading::kChanges, now.monotonic_us);
     round.patient_until_us = now.monotonic_us + kPatienceWithLocationUs;
     if (chain_->has_full) round.file.emplace(NameOf(round), archive_.changes());
-    if (terms.is_whole && !full_)
+    if (round.begins_full)
       full_.emplace(archive_.history().folder(), terms.number, archive_.fulls(), now);
     return;
   }
   for (Asker& asker : askers_) asker.is_served &= asker.wants_full();
   round.occasion = Occasion::kSchedule;
-  full_.reset();
+  DropFull();
   rounds_.erase(rounds_.begin(), std::prev(rounds_.end()));
   if (archive_.history().id == 0 || chain_->has_full) archive_.BeginHistory(terms.number);
   chain_ = Chain{
@@ -200,7 +202,9 @@ void BackupWriter::ReadChanges(Round& round, Now now) {
     GiveUpFull(added.error(), now);
   if (!round.changes->reader().is_done()) return;
   if (round.file) EndChanges(round);
-  full_&& round.moment.terms().is_whole ? BeginReadingFull(round, now) : rounds_.pop_front();
+  const MomentTerms& terms = round.moment.terms();
+  const bool is_for_full = full_ && terms.is_whole && terms.number >= full_->file().name().first;
+  is_for_full ? BeginReadingFull(round, now) : rounds_.pop_front();
 }
 
 // An idle cluster still writes a file each minute, which shows that it can. After a step of the
@@ -271,8 +275,13 @@ void BackupWriter::ReadFull(Round& round, Now now) {
   rounds_.pop_front();
 }
 
-void BackupWriter::GiveUpFull(const std::string& why, Now now) {
+void BackupWriter::DropFull() {
+  if (full_) full_->file().Abandon();
   full_.reset();
+}
+
+void BackupWriter::GiveUpFull(const std::string& why, Now now) {
+  DropFull();
   chain_->full_error = why;
   chain_->rests_until_us =
       now.monotonic_us + (int64_t{1'000'000} << std::min(chain_->failed_fulls++, 8));

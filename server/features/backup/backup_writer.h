@@ -37,6 +37,7 @@ class BackupWriter {
     Round(PostOffice& post, const MomentTerms& terms, Now now) : moment(post, terms, now) {}
 
     Moment moment;
+    bool begins_full = false;
     bool is_taken = false;
     Occasion occasion = Occasion::kSchedule;
     SideStateLines states;
@@ -65,6 +66,7 @@ class BackupWriter {
   void BeginReadingFull(Round& round, Now now);
   void ReadFull(Round& round, Now now);
   void GiveUpFull(const std::string& why, Now now);
+  void DropFull();
   BackupName NameOf(const Round& round) const;
 
   const BackupParts& parts_;

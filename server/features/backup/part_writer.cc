@@ -16,6 +16,14 @@ void PartWriter::Finish(const BackupName& name, SideStateLines states) {
   Queue(name.Text(), BackupHead{parts_, std::move(states)}.Encode() + part_);
 }
 
+// What stays is pruned in the end.
+void PartWriter::Abandon() {
+  queue_.Add({[name = name_, parts = parts_](FileStore& store) {
+    for (uint64_t part = parts; part > 0 && store.Delete(name.OfPart(part));) --part;
+    return OrError<>();
+  }});
+}
+
 void PartWriter::Queue(std::string name, std::string content) {
   constexpr size_t kBytesOfJob = 4096;  // so many small files cannot pile up either
   const size_t bytes = kBytesOfJob + content.size();

@@ -23,6 +23,9 @@ class PartWriter {
   // Queues the last part.
   void Finish(const BackupName& name, SideStateLines states);
 
+  // Queues the deletion of the parts so far.
+  void Abandon();
+
   const BackupName& name() const { return name_; }
   uint64_t bytes() const { return bytes_; }
   size_t queued_bytes() const { return queue_.bytes(); }

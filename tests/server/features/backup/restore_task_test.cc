@@ -27,7 +27,10 @@ class RestoreOf : public testing::TestWithParam<size_t> {
     return ToString(nodes_.Ask(node, line));
   }
   void Write(int commands) {
-    while (commands-- > 0) nodes_.Ask(0, RandomCommand(random_));
+    while (commands-- > 0) {
+      const std::string command = RandomCommand(random_);
+      if (may_flush_ || !command.starts_with("FLUSH")) nodes_.Ask(0, command);
+    }
   }
   std::string TimeOfNow() { return FormatIsoTime(nodes_.at(0).now().unix_ms()); }
   // Returns the time of a full backup of the present keys.
@@ -49,6 +52,7 @@ class RestoreOf : public testing::TestWithParam<size_t> {
   }
 
   Random random_{GetParam() + static_cast<uint64_t>(GTEST_FLAG_GET(random_seed))};
+  bool may_flush_ = true;
   storage::TempDirectory directory_;
   Nodes nodes_{GetParam(), directory_.path()};
 };
@@ -109,17 +113,18 @@ TEST_P(RestoreOf, KeepsSiblingsAndWhichOneIsShown) {
 
 // Each flush takes a moment, from which the full backup then reads on.
 TEST_P(RestoreOf, AFullBackupOfSeveralMomentsIsThatOfItsLastOne) {
+  may_flush_ = false;
   BackUp();
-  Run(R"(EVAL "for i = 1, 1500 do redis.call('hset', KEYS[1], i, string.rep('.', 300)) end" 1 large)");
+  Run(R"(EVAL "for i = 1, 5000 do redis.call('hset', KEYS[1], i, string.rep('.', 300)) end" 1 large)");
   Write(100);
   nodes_.Advance(4 * kSecond);
   nodes_.at(0).Receive("operator", "DYN.BACKUP NOW\r\n");
   nodes_.at(0).Receive("flusher", "SELECT 5\r\n");
   for (int i = 0; i < 300 && nodes_.at(0).Take("operator").empty(); ++i) {
     Write(3);
-    Run(fmt::format("HSET large {} {}", random_.Below(2000),
+    Run(fmt::format("HSET large {} {}", random_.Below(6000),
                     std::string(random_.Below(600), 'x') + '.'));
-    if (i % 25 == 0 && i < 200) nodes_.at(0).Receive("flusher", "FLUSHDB\r\n");
+    if (i % 4 == 0 && i < 40) nodes_.at(0).Receive("flusher", "FLUSHDB\r\n");
     nodes_.Advance(1'000);
   }
   nodes_.Advance(4 * kSecond);
