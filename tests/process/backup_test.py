@@ -252,7 +252,8 @@ class Bucket(unittest.TestCase):
 
     def start(self, prefix, **variables):
         own = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
-        with mock.patch.dict(os.environ, {**own, "HOME": str(self.lab.directory), "no_proxy": "*", **variables}, clear=True):
+        own.update({"HOME": str(self.lab.directory), "no_proxy": "*", **variables})
+        with mock.patch.dict(os.environ, own, clear=True):
             return self.lab.cartwheel("--backup", f"{self.bucket.url}/bucket/{prefix}")
 
     def test_backups_and_a_restore_of_many_files_go_on_while_a_tenth_of_the_requests_fail(self):
