@@ -7,6 +7,7 @@
 #include "cluster/base/rendezvous.h"
 #include "server/json/json_position.h"
 #include "storage/checksum.h"
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -16,13 +17,13 @@ std::expected<cluster::ElementsChange, JsonError> JsonEditor::NewDocument(const 
   auto whole = cluster::ElementsChange::Replacing(cluster::Type::kJson);
   JsonDocument empty(whole);
   JsonEditor editor(empty, rules, random);
-  editor.BeginDocument(tree, SIZE_MAX);
+  editor.Write("", 0, tree, 0, Purpose::kSet);
   if (!empty.ok()) return std::unexpected(empty.error());
   editor.MoveItemsTo(whole);
   return whole;
 }
 
-void JsonEditor::BeginDocument(const JsonTree& tree, size_t slice_bytes) {
+void JsonEditor::BeginDocument(JsonTree& tree, size_t slice_bytes) {
   slice_bytes_ = slice_bytes;
   Write("", 0, tree, 0, Purpose::kSet);
 }
@@ -222,6 +223,8 @@ void JsonEditor::WriteWithin(Within within) {
   const size_t size = object != nullptr ? object->size() : within.tree->get_array().size();
   for (size_t& next = within.next; next < size && document_.ok(); ++next) {
     if (bytes_.size() >= slice_bytes_) return unwritten_.push_back(within);
+    // The slice has room, so nothing of the value before has been left for the next one.
+    if (next > 0 && slice_bytes_ != SIZE_MAX) FreeWritten(*within.tree, next - 1);
     if (object != nullptr) {
       const auto& member = object->begin()[next];
       Write(JsonName::OfMember(within.id, member.key()).get(), next, member.value(), within.depth,
@@ -236,12 +239,22 @@ void JsonEditor::WriteWithin(Within within) {
   }
 }
 
+// Only in the tree of BeginDocument, which is not constant.
+void JsonEditor::FreeWritten(const JsonTree& parent, size_t index) {
+  auto& tree = const_cast<JsonTree&>(parent);
+  (tree.is_object() ? tree.get_object().begin()[index].value() : tree.get_array()[index]) = nullptr;
+}
+
 void JsonEditor::WriteRun(const Within& at, std::string_view numbers) {
   if (at.depth > rules_.most_depth) return document_.Fail(JsonError::TooDeep(rules_));
   const uint64_t index = at.next * kNumbersInRun;
   if (rules_.packs_arrays) return Put(PackedArray::NameOfRun(at.id, index).get(), 0, numbers);
   for (JsonPositions positions(index); !numbers.empty();)
     Put(JsonName(at.id, positions.Next()).get(), 0, TakeFirstNumber(numbers));
+}
+
+size_t JsonEditor::HashOfId::operator()(JsonId id) const {
+  return storage::KeyedHash(JsonName(id).get());
 }
 
 // Members may be left of an earlier object at this path, which another node has removed while they

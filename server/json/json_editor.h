@@ -4,6 +4,7 @@
 #pragma once
 
 #include <boost/container/small_vector.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <map>
 #include <set>
 #include <span>
@@ -27,9 +28,11 @@ class JsonEditor {
                                                                        uint64_t random);
 
   // These write the same items in slices of about so many bytes, in an editor of a document without
-  // items. `tree` must outlive them. WriteMore returns false if there are no more.
-  void BeginDocument(const JsonTree& tree, size_t slice_bytes);
+  // items. `tree` must outlive them, and loses its values as they are written, so that the document
+  // is not in memory twice. WriteMore returns false if there are no more.
+  void BeginDocument(JsonTree& tree, size_t slice_bytes);
   bool WriteMore();
+  bool has_written_all() const { return unwritten_.empty(); }
   // Takes the items that have been written, in the order of their names.
   void MoveItemsTo(cluster::ElementsChange& change);
 
@@ -62,6 +65,12 @@ class JsonEditor {
     size_t value_bytes;  // 0 for a removal
   };
 
+  // A client chooses the names of which an object's id is a hash.
+  struct HashOfId {
+    using is_avalanching = std::true_type;
+    size_t operator()(JsonId id) const;
+  };
+
   // The values of an object or array from the index `next` on.
   struct Within {
     const JsonTree* tree;
@@ -77,6 +86,7 @@ class JsonEditor {
                        size_t too_long);
   void WriteWithin(Within within);
   void WriteRun(const Within& at, std::string_view numbers);
+  static void FreeWritten(const JsonTree& parent, size_t index);
   JsonId IdForObject(std::string_view name);
   JsonId DrawId(bool is_array);
   void Put(std::string_view name, uint64_t ordinal, std::string_view text);
@@ -98,7 +108,7 @@ class JsonEditor {
   // For each packed array, the indexes of the numbers that leave its runs.
   std::map<JsonId, std::vector<uint64_t>> leaving_;
   std::set<JsonId> emptied_;
-  std::set<JsonId> taken_;
+  boost::unordered_flat_set<JsonId, HashOfId> taken_;
   uint64_t added_bytes_ = 0;
   uint64_t removed_bytes_ = 0;
 };

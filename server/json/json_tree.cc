@@ -70,6 +70,7 @@ class TreeBuilder {
  private:
   static constexpr size_t kOfItem = kMemberNameAt + kBesideJsonItem;
   static constexpr size_t kOfContainer = 2 * kOfItem;
+  static constexpr size_t kLongText = 64 * 1024;
 
   JsonTree& NextValue() {
     if (open_.empty()) return root_;
@@ -89,8 +90,11 @@ class TreeBuilder {
   }
   bool AddLeaf(Text mark, Text last_part, Error& error) {
     if (!Count(kOfItem + last_part.size(), error)) return false;
-    NextValue().emplace_string().append(mark).append(text_).append(last_part);
+    boost::json::string& leaf = NextValue().emplace_string();
+    leaf.reserve(mark.size() + text_.size() + last_part.size());
+    leaf.append(mark).append(text_).append(last_part);
     text_.clear();
+    if (text_.capacity() > kLongText) text_.shrink_to_fit();
     return true;
   }
   bool AddNumber(Text last_part, Error& error) {
@@ -136,9 +140,9 @@ class TreeBuilder {
 
 class JsonTreeParser::Parser {
  public:
-  Parser(const JsonRules& rules, bool is_short)
-      : tree(is_short ? boost::json::storage_ptr()
-                      : boost::json::make_shared_resource<boost::json::monotonic_resource>(4096)),
+  Parser(const JsonRules& rules, bool has_arena)
+      : tree(has_arena ? boost::json::make_shared_resource<boost::json::monotonic_resource>(4096)
+                       : boost::json::storage_ptr()),
         rules_(rules),
         parser_(OptionsOf(rules), tree, rules.most_bytes) {}
 
@@ -172,12 +176,12 @@ class JsonTreeParser::Parser {
 
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules) {
   constexpr size_t kShortText = 64;
-  JsonTreeParser::Parser parser(rules, json.size() <= kShortText);
+  JsonTreeParser::Parser parser(rules, json.size() > kShortText);
   return parser.Parse(json, /*is_last=*/true).transform([&] { return std::move(parser.tree); });
 }
 
 JsonTreeParser::JsonTreeParser(const JsonRules& rules)
-    : parser_(std::make_unique<Parser>(rules, /*is_short=*/false)) {}
+    : parser_(std::make_unique<Parser>(rules, /*has_arena=*/false)) {}
 
 JsonTreeParser::~JsonTreeParser() = default;
 
@@ -196,7 +200,7 @@ std::expected<void, JsonError> JsonTreeParser::ParseSome(std::string_view& rest,
   return parser_->Parse(part, /*is_last=*/rest.empty());
 }
 
-const JsonTree& JsonTreeParser::tree() const {
+JsonTree& JsonTreeParser::tree() {
   return parser_->tree;
 }
 

@@ -28,8 +28,8 @@ class JsonTreeParser {
   // Parses about so many bytes from the front of `rest`, and removes them. All of the text that is
   // left must be in `rest`.
   std::expected<void, JsonError> ParseSome(std::string_view& rest, size_t bytes);
-  // Only when no text is left.
-  const JsonTree& tree() const;
+  // Only when no text is left. Each of its values can be freed alone.
+  JsonTree& tree();
 
  private:
   class Parser;

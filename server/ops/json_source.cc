@@ -27,6 +27,7 @@ std::expected<bool, std::string> JsonSource::Next(size_t bytes, int64_t /*now_ms
   }
   if (!document_.ok()) return std::unexpected(document_.error().Reply(rules_));
   editor_.MoveItemsTo(slice);
+  if (editor_.has_written_all()) parser_.tree() = nullptr;
   return true;
 }
 
