@@ -50,6 +50,10 @@ std::string_view FrameStream::TakeUnread() {
 bool FrameStream::Extend() {
   if (input_.empty()) return false;
   const size_t taken = std::min(reader_.bytes_needed() - begun_.size(), input_.size());
+  // A long frame gets its room at once, so that its last growth does not copy most of it.
+  constexpr size_t kAnnouncedForArrived = 16;
+  if (reader_.bytes_needed() <= kAnnouncedForArrived * (begun_.size() + taken))
+    begun_.reserve(reader_.bytes_needed());
   begun_.append(input_.substr(0, taken));
   input_.remove_prefix(taken);
   return true;

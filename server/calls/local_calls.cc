@@ -162,6 +162,7 @@ void LocalCalls::WriteSlice(Now now) {
     for (const auto& [key, change] : next.write->Next(now.unix_ms()))
       executor_.WriteAlone(next.write->ref(key), change, now.unix_ms());
   }
+  if (next.write->source().unread.empty()) next.request.reset();
   next.write->is_over() ? EndSlices(std::move(next), now) : sliced_.push_back(std::move(next));
 }
 
