@@ -1,13 +1,13 @@
 #include "server/json/json_editor.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "cluster/base/byte_fields.h"
 #include "cluster/base/rendezvous.h"
 #include "server/json/json_position.h"
 #include "storage/checksum.h"
-#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -29,7 +29,15 @@ void JsonEditor::BeginDocument(JsonTree& tree, size_t slice_bytes) {
 }
 
 bool JsonEditor::WriteMore() {
-  if (unwritten_.empty()) return false;
+  if (unwritten_.empty()) {
+    // The ids are freed in slices too. One takes about as long as so many bytes of items.
+    constexpr size_t kBytesOfId = 8;
+    taken_.erase(
+        taken_.begin(),
+        std::ranges::next(taken_.begin(), static_cast<ptrdiff_t>(slice_bytes_ / kBytesOfId + 1),
+                          taken_.end()));
+    return !taken_.empty();
+  }
   for (const Within& within : std::exchange(unwritten_, {})) WriteWithin(within);
   return true;
 }
@@ -253,17 +261,13 @@ void JsonEditor::WriteRun(const Within& at, std::string_view numbers) {
     Put(JsonName(at.id, positions.Next()).get(), 0, TakeFirstNumber(numbers));
 }
 
-size_t JsonEditor::HashOfId::operator()(JsonId id) const {
-  return storage::KeyedHash(JsonName(id).get());
-}
-
 // Members may be left of an earlier object at this path, which another node has removed while they
 // were written. The new object must not show them.
 JsonId JsonEditor::IdForObject(std::string_view name) {
   if (name.empty()) return kIdOfRootObject;
   const JsonId id = JsonIdFrom(storage::ChecksumOf(name, 0), /*is_array=*/false);
   const auto anchor = document_.AnchorOf(id);
-  if (id == kIdOfRootObject || (anchor && anchor->text != name) || !taken_.insert(id).second)
+  if (id == kIdOfRootObject || (anchor && anchor->text != name) || !TakeId(id))
     return DrawId(/*is_array=*/false);
   if (document_.HasId(id)) RemoveChildren({.text = std::string("{").append(JsonName(id).get())});
   return id;
@@ -274,8 +278,19 @@ JsonId JsonEditor::DrawId(bool is_array) {
   for (drawn_ = drawn_ == 0 ? cluster::NextRandom(random_) : drawn_ + 1;;
        drawn_ = cluster::NextRandom(random_)) {
     const JsonId id = JsonIdFrom(drawn_, is_array);
-    if (id != kIdOfRootObject && !document_.HasId(id) && taken_.insert(id).second) return id;
+    if (id != kIdOfRootObject && !document_.HasId(id) && TakeId(id)) return id;
   }
+}
+
+bool JsonEditor::TakeId(JsonId id) {
+  const uint64_t number = id >> 1;
+  const auto behind = taken_.upper_bound(number);
+  if (behind != taken_.begin()) {
+    uint64_t& last = std::prev(behind)->second;
+    if (number <= last + 1) return std::exchange(last, std::max(last, number)) < number;
+  }
+  taken_.emplace_hint(behind, number, number);
+  return true;
 }
 
 void JsonEditor::Put(std::string_view name, uint64_t ordinal, std::string_view text) {

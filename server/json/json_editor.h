@@ -4,7 +4,6 @@
 #pragma once
 
 #include <boost/container/small_vector.hpp>
-#include <boost/unordered/unordered_flat_set.hpp>
 #include <map>
 #include <set>
 #include <span>
@@ -65,12 +64,6 @@ class JsonEditor {
     size_t value_bytes;  // 0 for a removal
   };
 
-  // A client chooses the names of which an object's id is a hash.
-  struct HashOfId {
-    using is_avalanching = std::true_type;
-    size_t operator()(JsonId id) const;
-  };
-
   // The values of an object or array from the index `next` on.
   struct Within {
     const JsonTree* tree;
@@ -89,6 +82,8 @@ class JsonEditor {
   static void FreeWritten(const JsonTree& parent, size_t index);
   JsonId IdForObject(std::string_view name);
   JsonId DrawId(bool is_array);
+  // Returns false if the id is taken already.
+  bool TakeId(JsonId id);
   void Put(std::string_view name, uint64_t ordinal, std::string_view text);
   void Store(std::string_view name, uint64_t ordinal, std::string_view text);
   void Drop(std::string_view name);
@@ -108,7 +103,8 @@ class JsonEditor {
   // For each packed array, the indexes of the numbers that leave its runs.
   std::map<JsonId, std::vector<uint64_t>> leaving_;
   std::set<JsonId> emptied_;
-  boost::unordered_flat_set<JsonId, HashOfId> taken_;
+  // The ids that this editor has given, without their last bit: the first and last of each run.
+  std::map<uint64_t, uint64_t> taken_;
   uint64_t added_bytes_ = 0;
   uint64_t removed_bytes_ = 0;
 };
