@@ -10,7 +10,9 @@ namespace cartwheel::server {
 // ---- items
 
 uint64_t JsonDocument::CountBefore(JsonId id, bool with_anchor) {
-  return items_.CountBefore(JsonName(id).get(), with_anchor);
+  Counted& last = counted_[with_anchor ? 1 : 0];
+  if (last.id != id) last = {id, items_.CountBefore(JsonName(id).get(), with_anchor)};
+  return last.items;
 }
 
 // The depth also ends a circle, which two sides of a cut could make by ids that collide.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -76,6 +77,11 @@ class JsonDocument {
   static constexpr uint64_t kBytesOfStep = 256;
 
  private:
+  struct Counted {
+    std::optional<JsonId> id;
+    uint64_t items = 0;
+  };
+
   uint64_t most_steps() const { return kFreeSteps + kStepsOfValue * values_; }
   bool MayEnter(const JsonNode& node);
   uint64_t CountBefore(JsonId id, bool with_anchor);
@@ -83,6 +89,9 @@ class JsonDocument {
   void SliceOfItems(const JsonNode& node, uint64_t first, uint64_t end, JsonNodes& out);
 
   JsonItems items_;
+  // The last answers of CountBefore, without and with the anchor. A command on an array asks for
+  // both of its ends again and again.
+  std::array<Counted, 2> counted_;
   std::map<JsonId, PackedArray> packed_;
   uint64_t values_ = items_.size();
   uint64_t steps_ = 0;
