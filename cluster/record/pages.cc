@@ -42,19 +42,21 @@ std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind) {
   return before == behind ? std::nullopt : std::optional(behind);
 }
 
-// If the newest element of a list or stream was pushed at an end of the page, returns a cut between
-// that element and the older ones. Later pushes go beside the newest element, so the older page
-// needs no room to grow and can stay full. Otherwise returns no cut.
+// If the newest element of a list, stream or JSON array was pushed at an end of the page, returns a
+// cut between that element and the older ones. Later pushes go beside the newest element, so the
+// older page needs no room to grow and can stay full. Otherwise returns no cut.
 std::optional<ItemPlace> CutBesidePush(const Elements& elements) {
   if (elements.size() < 2 || elements.front().type != elements.back().type) return {};
   const bool is_stream = elements.front().type == Type::kStream;
-  if (!is_stream && elements.front().type != Type::kList) return {};
+  if (!is_stream && elements.front().type != Type::kList && elements.front().type != Type::kJson)
+    return {};
   const auto newest = std::ranges::max_element(elements, {}, &Element::dot);
   // A stream's head sorts behind its entries. It goes into the same page as the newest entry.
   const auto last =
       elements.end() - (is_stream && elements.back().order == kOrderOfStreamHead ? 2 : 1);
   if (newest != last && (is_stream || newest != elements.begin())) return {};
   const auto behind = newest == elements.begin() ? newest + 1 : newest;
+  if ((behind - 1)->place() > behind->place()) return {};  // members of an object, by tiebreaks
   return CutBetween((behind - 1)->place(), behind->place());
 }
 

@@ -14,6 +14,10 @@
 namespace cartwheel::cluster {
 namespace {
 
+bool IsSmallPage(size_t bytes, size_t page_bytes) {
+  return 8 * bytes <= 3 * page_bytes;
+}
+
 ItemPlace PlaceOfPut(const ElementsChange& change, const ElementsChange::Put& put) {
   return ItemPlaceOf(change.type, put.name, put.order);
 }
@@ -272,7 +276,7 @@ void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const Eleme
     records_->Unpack(page);
   if (change.dropped.size() + change.reset.size() > change.puts.size()) {
     const size_t bytes = page.BytesOfItems();
-    if (bytes > 0 && 8 * bytes <= 3 * pages_->page_bytes()) shrunk_.emplace_back(range, bytes);
+    if (bytes > 0 && IsSmallPage(bytes, pages_->page_bytes())) shrunk_.emplace_back(range, bytes);
   }
   const std::vector<ItemPlace> cuts = SavePage(large, range, page, counted);
   const bool has_all_pages = delta_.pages() + 1 == touched_.size();
@@ -281,19 +285,18 @@ void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const Eleme
     delta_.AddPage(range, {page.container, change, new_elements_, *in_place_}, cuts);
 }
 
-// Joins a page that has lost items with its smaller neighbour, if both fill three quarters of a
-// page at most. `bytes` are those of its items. A context whose writes are all received holds for
-// every place (docs/versions.md: R7).
+// Joins a page that has lost items with its smaller neighbour, if both are small. So the first page
+// of a queue just runs empty. `bytes` are those of its items. A context whose writes are all
+// received holds for every place (docs/versions.md: R7).
 void ItemWriter::JoinIfSmall(LargeCollection& large, PageRange range, size_t bytes) {
   const PageDirectory& directory = large.directory;
   const PageDirectory::Entry here = directory.At(range.first);
   if (here.range != range || here.items == 0) return;
-  const size_t most_bytes = pages_->page_bytes() - pages_->page_bytes() / 4;
   const PageDirectory::Entry* other = nullptr;
   for (const PageDirectory::Entry* const each :
        {directory.Before(range), directory.Behind(range)}) {
     if (each != nullptr && each->items > 0 && TypeOfPage(each->range) == TypeOfPage(range) &&
-        bytes * (here.items + each->items) <= most_bytes * here.items &&
+        IsSmallPage(bytes * each->items / here.items, pages_->page_bytes()) &&
         each->bytes <= here.bytes + pages_->page_bytes() &&
         (other == nullptr || each->items < other->items))
       other = each;
