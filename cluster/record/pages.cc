@@ -45,7 +45,7 @@ std::optional<ItemPlace> CutBetween(ItemPlace before, ItemPlace behind) {
 // If the newest element of a list, stream or JSON array was pushed at an end of the page, returns a
 // cut between that element and the older ones. Later pushes go beside the newest element, so the
 // older page needs no room to grow and can stay full. Otherwise returns no cut.
-std::optional<ItemPlace> CutBesidePush(const Elements& elements) {
+std::optional<ItemPlace> CutBesidePush(const Elements& elements, bool is_overfull) {
   if (elements.size() < 2 || elements.front().type != elements.back().type) return {};
   const bool is_stream = elements.front().type == Type::kStream;
   if (!is_stream && elements.front().type != Type::kList && elements.front().type != Type::kJson)
@@ -56,7 +56,10 @@ std::optional<ItemPlace> CutBesidePush(const Elements& elements) {
       elements.end() - (is_stream && elements.back().order == kOrderOfStreamHead ? 2 : 1);
   if (newest != last && (is_stream || newest != elements.begin())) return {};
   const auto behind = newest == elements.begin() ? newest + 1 : newest;
-  if ((behind - 1)->place() > behind->place()) return {};  // members of an object, by tiebreaks
+  // An insertion within a JSON array moves its neighbours, which may overfill a page. An object's
+  // members are not in the order of their places.
+  if (newest->type == Type::kJson && (is_overfull || (behind - 1)->place() > behind->place()))
+    return {};
   return CutBetween((behind - 1)->place(), behind->place());
 }
 
@@ -155,7 +158,9 @@ std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) {
   if (total <= page_bytes) return {};
   std::vector<ItemPlace> cuts;
   const size_t parts = total / (page_bytes - page_bytes / 4) + 1;
-  if (const auto cut = parts == 2 ? CutBesidePush(page.elements) : std::nullopt) return {*cut};
+  const bool is_overfull = 5 * total > 7 * page_bytes;
+  if (const auto cut = parts == 2 ? CutBesidePush(page.elements, is_overfull) : std::nullopt)
+    return {*cut};
   std::vector<std::pair<ItemPlace, size_t>> items;
   items.reserve(page.elements.size() + page.element_counters.size());
   for (const Element& each : page.elements) items.emplace_back(each.place(), StoredBytesOf(each));
