@@ -36,12 +36,21 @@ bool IsOfOperation(std::string_view name) {
   return std::ranges::count(kNames, name.substr(0, name.find('|'))) > 0;
 }
 
+// A check, a comparison or an import sends these, so their counts say nothing of the application.
+bool IsOfImport(std::string_view name) {
+  constexpr std::string_view kNames[] = {"dump", "function|dump", "memory|usage", "pexpiretime",
+                                         "pttl", "scan",          "type"};
+  return std::ranges::contains(kNames, name);
+}
+
 void AssessCommands(const SourceFacts& source, Findings& findings) {
   if (source.calls.empty())
     findings.differences.emplace_back("The source does not tell which commands are in use.");
   for (const auto& [name, calls] : source.calls) {
     if (IsOfOperation(name)) continue;
-    const std::string used = fmt::format("{} ({} calls)", ShownWord(name), calls);
+    const std::string used = IsOfImport(name)
+                                 ? name + " (perhaps sent only by a check or an import)"
+                                 : fmt::format("{} ({} calls)", ShownWord(name), calls);
     if (const Command* const command = FindByFullName(name)) {
       if (command->support == Command::Support::kDifferent &&
           command->HasFlag(kWrite | kReadOnly | kMayReplicate))

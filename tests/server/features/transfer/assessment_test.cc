@@ -30,6 +30,11 @@ TEST(Assessment, CommandsOfOperatorsAndRefusedOnesAreNone) {
               AllOf(StartsWith("YES"), HasSubstr("lolwut"), Not(HasSubstr("setslot"))));
 }
 
+TEST(Assessment, CommandsThatACheckSendsAreNotBlamedOnTheApplication) {
+  EXPECT_THAT(Assessed("cmdstat_scan:calls=3\r\ncmdstat_memory|usage:calls=1000\r\n"),
+              AllOf(HasSubstr("scan (perhaps sent only by a check"), Not(HasSubstr("calls)"))));
+}
+
 TEST(Assessment, ScriptsNeedHashTagsOnlyWithoutOneCoordinator) {
   EXPECT_THAT(Assessed("cmdstat_evalsha:calls=1\r\n", false), HasSubstr("hash tag"));
   EXPECT_THAT(Assessed("cmdstat_evalsha:calls=1\r\n"), Not(HasSubstr("one hash tag")));
