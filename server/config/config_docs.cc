@@ -29,6 +29,7 @@ An unknown or ill-formed option keeps the server from starting; the message name
 option. Sizes are bytes and take `k`, `m`, `g` (powers of 1000) and `kb`, `mb`, `gb` (powers of
 1024) in either case. `CONFIG GET` shows every option below, `CONFIG SET` changes those marked
 "any time", and `CONFIG REWRITE` writes the changes into the file and keeps its comments.
+`CONFIG GET` shows a password or secret only to a user who may also run `CONFIG SET`.
 )";
 
 constexpr std::string_view kUsage = R"(Usage: cartwheel-server [FILE] [--option value ...] [-]

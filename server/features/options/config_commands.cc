@@ -1,15 +1,22 @@
 // CONFIG: options at run time, and the file they came from.
+#include "server/acl/user.h"
 #include "server/client/telemetry.h"
 #include "server/config/config.h"
+#include "server/config/config_table.h"
 #include "server/features/options/option_changes.h"
 #include "server/features/options/shared_options.h"
 #include "server/invoke/remote_subscribers.h"
+#include "server/table/command.h"
 #include "server/table/handlers.h"
 
 namespace cartwheel::server {
 
+// A password gives more than the right to read options. Who may replace it may also see it.
 void ConfigGet(CommandContext& context, const Config& config) {
-  const auto options = GetConfig(config, context.args.subspan(2));
+  auto options = GetConfig(config, context.args.subspan(2));
+  constexpr std::string_view kSet[] = {"config", "set"};
+  if (context.session.user->Check(*FindByArgs(kSet), kSet, context.session.database))
+    std::erase_if(options, [](const auto& option) { return IsSecretOption(option.first); });
   context.reply.Map(options.size());
   for (const auto& [name, value] : options) {
     context.reply.Bulk(name);

@@ -279,6 +279,18 @@ TEST(Config, GetAnswersPairs) {
             "%1\r\n$10\r\nMaxClients\r\n$5\r\n10000\r\n");
 }
 
+TEST(Config, GetShowsASecretOnlyToAUserWhoMayReplaceIt) {
+  ServerTester redis;
+  ASSERT_EQ(redis.Run("a", "ACL SETUSER viewer on nopass +config|get"), "OK");
+  ASSERT_EQ(redis.Run("a", "CONFIG SET requirepass made-up"), "OK");
+  ASSERT_EQ(redis.Run("b", "AUTH viewer any"), "OK");
+  const std::string all = redis.Run("b", "CONFIG GET *");
+  EXPECT_TRUE(all.contains("maxclients") && !all.contains("made-up")) << all;
+  EXPECT_EQ(redis.Exchange("b", "CONFIG GET REQUIREPASS cluster-secret\r\n"), "*0\r\n");
+  ASSERT_EQ(redis.Run("a", "ACL SETUSER viewer +config|set"), "OK");
+  EXPECT_TRUE(redis.Run("b", "CONFIG GET requirepass").contains("made-up"));
+}
+
 TEST(Config, SetAcceptsAnOptionThatMeansNothingHere) {
   ServerTester redis;
   EXPECT_EQ(redis.Run("a", "CONFIG SET sanitize-dump-payload no timeout 7"), "OK");
