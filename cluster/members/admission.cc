@@ -224,7 +224,8 @@ void Admission::ProposeDue(int64_t now_us) {
     if (auto rules = WithLearnt(next, learnt_).planned_rules)
       next.tagging.change = Retagging{.next = {*std::move(rules)}};
   }
-  agreed_.Propose(WithEnoughOwners(next, roster_.MembersAway(), placing), now_us);
+  agreed_.Propose(WithEnoughOwners(next, roster_.MembersAway(), placing), roster_.Answering(),
+                  now_us);
 }
 
 void Admission::ForgetPending(int64_t now_us) {
@@ -255,7 +256,7 @@ void Admission::ProposeEnoughOwners(int64_t now_us) {
   if (next == agreed_.known().topology) return;
   context_.Say("there are fewer than " + std::to_string(next.n) +
                " copies of each key: members that waited for CLUSTER COMMIT get their share now");
-  agreed_.Propose(std::move(next), now_us);
+  agreed_.Propose(std::move(next), roster_.Answering(), now_us);
 }
 
 }  // namespace cartwheel::cluster

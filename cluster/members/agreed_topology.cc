@@ -43,13 +43,21 @@ void AgreedTopology::Abandon() {
   changed_ = has_abandoned_ = true;
 }
 
-void AgreedTopology::Propose(Topology next, int64_t now_us) {
+std::vector<NodeId> AgreedTopology::VotersAfter(const Topology& next,
+                                                const std::set<NodeId>& answering) const {
+  std::set<NodeId> away;
+  for (const TopologyMember& member : known_->topology.members) {
+    if (!answering.contains(member.node)) away.insert(member.node);
+  }
+  return VotersOf(next, known_->record.voters, away);
+}
+
+void AgreedTopology::Propose(Topology next, const std::set<NodeId>& answering, int64_t now_us) {
   storage::Check(IsReadyToPropose(), "a proposal builds on the stored record");
-  const Record& before = register_->chosen();
-  const uint64_t epoch = before.epoch + 1;
+  const uint64_t epoch = register_->chosen().epoch + 1;
   StampEpochs(known_->topology, next, epoch);
   register_->Propose(
-      {.epoch = epoch, .voters = VotersOf(next, before.voters), .bytes = EncodeTopology(next)},
+      {.epoch = epoch, .voters = VotersAfter(next, answering), .bytes = EncodeTopology(next)},
       now_us);
 }
 

@@ -7,8 +7,10 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/members/former_members.h"
 #include "cluster/members/membership_context.h"
@@ -68,7 +70,12 @@ class AgreedTopology {
   bool IsReadyToPropose() const {
     return is_member() && IsStoredLatest() && !register_->is_proposing();
   }
-  void Propose(Topology next, int64_t now_us);
+  // `answering` are the members that this node hears. Others do not replace a voter.
+  void Propose(Topology next, const std::set<NodeId>& answering, int64_t now_us);
+  // Whether a proposal would choose other voters, even if it changed nothing else.
+  bool HasBetterVoters(const std::set<NodeId>& answering) const {
+    return VotersAfter(known_->topology, answering) != known_->record.voters;
+  }
   // Makes the record of a recovery (recovery.h) the chosen one, without the voters' agreement.
   void Impose(const Record& record, int64_t now_us);
   // Adopts the encoded record in `bytes` if it is of this cluster and later than this node's. It
@@ -106,6 +113,7 @@ class AgreedTopology {
   bool IsIn(const Topology& topology) const {
     return FindMember(topology, context_.options.self) != nullptr;
   }
+  std::vector<NodeId> VotersAfter(const Topology& next, const std::set<NodeId>& answering) const;
   void Drain();
   bool Decode();
   void FollowRecovery(const Topology& next, uint64_t epoch);

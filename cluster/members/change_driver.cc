@@ -39,7 +39,7 @@ void ChangeDriver::OnTime(int64_t now_us) {
     context_.Say("a change of the members came to nothing: " + reason, true);
     return Drop();
   }
-  agreed_.Propose(std::move(next), now_us);
+  agreed_.Propose(std::move(next), roster_.Answering(), now_us);
 }
 
 bool ChangeDriver::NeedsRecovery(const MemberChange& change) const {

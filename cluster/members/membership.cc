@@ -41,7 +41,7 @@ void Membership::ProposeTagging(uint64_t epoch, const Tagging& next, int64_t now
   if (!agreed_.IsReadyToPropose() || agreed_.known().topology.tagging.epoch != epoch) return;
   Topology topology = agreed_.known().topology;
   topology.tagging = next;
-  agreed_.Propose(std::move(topology), now_us);
+  agreed_.Propose(std::move(topology), roster_.Answering(), now_us);
   Settle(now_us);
 }
 
@@ -91,6 +91,10 @@ void Membership::OnTime(int64_t now_us) {
   changes_.OnTime(now_us);
   admission_.OnTime(now_us);
   moves_.OnTime(now_us);
+  // A member may have been away at the last change, or release 0.4 may have chosen the voters.
+  if (now_us >= next_news_us_ && roster_.CanPropose() && !roster_.MissesMajority() &&
+      agreed_.HasBetterVoters(roster_.Answering()))
+    agreed_.Propose(agreed_.known().topology, roster_.Answering(), now_us);
   Settle(now_us);
   if (now_us < next_news_us_) return;
   next_news_us_ = now_us + context_.options.news_every_us;

@@ -123,7 +123,7 @@ void MoveDriver::OnTime(int64_t now_us) {
     context_.Say("partitions are not moved for now: " + trouble +
                      "; that goes on by itself, or at once with CLUSTER COMMIT",
                  true);
-    return agreed_.Propose(Halted(topology, trouble), now_us);
+    return agreed_.Propose(Halted(topology, trouble), roster_.Answering(), now_us);
   }
   if (!next) return;
   const size_t going_on = CountStillSwitched(topology, *next);
@@ -134,7 +134,7 @@ void MoveDriver::OnTime(int64_t now_us) {
   moved_us_ = now_us;
   next_move_us_ = now_us + (CountSwitched(*next) > 0 ? every_us / kLooksAtSwitch : every_us);
   SayProgress(*next);
-  agreed_.Propose(*std::move(next), now_us);
+  agreed_.Propose(*std::move(next), roster_.Answering(), now_us);
 }
 
 int64_t MoveDriver::NextDeadline() const {
@@ -182,7 +182,7 @@ void MoveDriver::GoOnDue(int64_t now_us) {
   Topology next = topology;
   next.halt.clear();
   context_.Say("partitions are moved again, after: " + topology.halt);
-  agreed_.Propose(std::move(next), now_us);
+  agreed_.Propose(std::move(next), roster_.Answering(), now_us);
 }
 
 // Returns the owners that the moves lead to. The table is cached, because computing it takes a

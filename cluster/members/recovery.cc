@@ -85,7 +85,11 @@ Record Recovery::RecordOf(Topology next, uint64_t random) const {
   const bool one_has_voted = !preferred.empty() && answering_.contains(preferred.front());
   if (!one_has_voted) preferred.insert(preferred.begin(), *answering_.begin());
   preferred.resize(std::min(preferred.size(), kMaxVoters));
-  return {.epoch = epoch, .voters = VotersOf(next, preferred), .bytes = EncodeTopology(next)};
+  std::set<NodeId> away;
+  for (const TopologyMember& member : topology_.members) {
+    if (!answering_.contains(member.node)) away.insert(member.node);
+  }
+  return {.epoch = epoch, .voters = VotersOf(next, preferred, away), .bytes = EncodeTopology(next)};
 }
 
 std::vector<std::string> Recovery::Losses(const Topology& next, const Levels& levels) const {

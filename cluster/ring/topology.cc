@@ -1,8 +1,10 @@
 #include "cluster/ring/topology.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 
@@ -223,26 +225,26 @@ void KeepHome(Topology& topology) {
   }
 }
 
-// Returns up to five voters, taken in rotation from the regions that have owners, the home first.
-// Within a region, the voters in `before` come first. Returns `before` if fewer than two regions
-// have owners.
-std::vector<NodeId> VotersOfRegions(const Topology& topology, const std::vector<NodeId>& before) {
-  std::map<std::pair<bool, std::string_view>, std::vector<NodeId>> regions;
-  for (const bool has_voted : {true, false}) {
-    for (const TopologyMember& member : topology.members) {
-      const bool is_voter = std::ranges::count(before, member.node) > 0;
-      if (!member.gone && member.weight > 0 && is_voter == has_voted)
-        regions[{member.region != topology.home, member.region}].push_back(member.node);
-    }
+// Returns how fit a member is to vote. The lowest number is the best.
+int RankAsVoter(const TopologyMember& member, bool has_voted, bool is_away) {
+  if (member.gone) return 4;
+  if (member.weight == 0 && !member.planned_weight) return 3;  // it leaves
+  if (has_voted) return 0;
+  return member.weight == 0 ? 2 : is_away ? 1 : 0;
+}
+
+// Returns how many of the voters share the member's region, its zone and its machine.
+std::array<size_t, 3> CountBeside(const TopologyMember& member,
+                                  const std::vector<const TopologyMember*>& voters) {
+  std::array<size_t, 3> counts{};
+  for (const TopologyMember* const voter : voters) {
+    if (voter->region != member.region) continue;
+    ++counts[0];
+    if (voter->zone != member.zone) continue;
+    ++counts[1];
+    counts[2] += MachineOf(*voter) == MachineOf(member) ? 1 : 0;
   }
-  if (regions.size() < 2) return before;
-  std::vector<NodeId> voters;
-  for (size_t turn = 0; turn < kMaxVoters; ++turn) {
-    for (const auto& [name, members] : regions) {
-      if (turn < members.size() && voters.size() < kMaxVoters) voters.push_back(members[turn]);
-    }
-  }
-  return voters;
+  return counts;
 }
 
 void PlaceOwners(const Topology& before, Topology& after, Placing placing) {
@@ -490,27 +492,26 @@ std::expected<Topology, std::string> DecodeTopology(std::string_view bytes) {
   return topology;
 }
 
-std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before) {
-  const auto leaves = [](const TopologyMember& member) {
-    return member.weight == 0 && !member.planned_weight;
+std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before,
+                             const std::set<NodeId>& away) {
+  std::vector<const TopologyMember*> left;
+  left.reserve(topology.members.size());
+  for (const TopologyMember& member : topology.members) left.push_back(&member);
+  std::vector<const TopologyMember*> chosen;
+  const auto order_of = [&](const TopologyMember* member) {
+    const bool has_voted = std::ranges::contains(before, member->node);
+    const auto [in_region, in_zone, on_machine] = CountBeside(*member, chosen);
+    return std::tuple(RankAsVoter(*member, has_voted, away.contains(member->node)), in_region,
+                      member->region != topology.home, in_zone, on_machine, !has_voted);
   };
   std::vector<NodeId> voters;
-  for (const NodeId voter : VotersOfRegions(topology, before)) {
-    const TopologyMember* const member = FindMember(topology, voter);
-    if (member != nullptr && !member->gone && !leaves(*member)) voters.push_back(voter);
+  while (!left.empty() && voters.size() < kMaxVoters) {
+    const auto best = std::ranges::min_element(left, {}, order_of);
+    // There must be a voter, so if all members are gone, the gone ones vote.
+    if ((*best)->gone && !chosen.empty() && !chosen.front()->gone) break;
+    voters.push_back(chosen.emplace_back(*best)->node);
+    left.erase(best);
   }
-  const auto add = [&](auto&& may_be_one) {
-    for (const TopologyMember& member : topology.members) {
-      if (voters.size() >= kMaxVoters) return;
-      const bool is_one = std::ranges::find(voters, member.node) != voters.end();
-      if (!is_one && may_be_one(member)) voters.push_back(member.node);
-    }
-  };
-  add([](const TopologyMember& member) { return !member.gone && member.weight > 0; });
-  add([&](const TopologyMember& member) { return !member.gone && !leaves(member); });
-  add([](const TopologyMember& member) { return !member.gone; });
-  // There must be a voter, so if all members are gone, the gone ones vote.
-  if (voters.empty()) add([](const TopologyMember&) { return true; });
   // Two voters would both be needed for a majority, so a lost one could never be removed. Only the
   // first one votes.
   if (voters.size() == 2 && !IsPlanted(Mutation::kTwoDecide)) voters.pop_back();

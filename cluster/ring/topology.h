@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -141,12 +142,15 @@ std::expected<Topology, std::string> DecodeTopology(std::string_view bytes);
 
 inline constexpr size_t kMaxVoters = 5;
 
-// Returns the voters that agree on the change after `topology`: those of `before` that are still
-// members, plus other members, up to five. Five voters survive the loss of two, and more would only
-// slow the agreement down. If there would be two voters, only one votes, an earlier voter by
-// preference. A member that is leaving votes only if too few others can, and a gone member only if
-// all are gone. Regions get voters in rotation, the home first. So with two regions the home has
-// the majority, and with three regions any two have it.
-std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before);
+// Returns the voters that agree on the change after `topology`. Five voters survive the loss of
+// two, and more would only slow the agreement down. If there would be two voters, only one votes.
+//
+// They are spread as copies are: over regions, the home first, then over zones, then over machines.
+// So with two regions the home has the majority, and with three regions or zones any two have it.
+// Among equals, the voters of `before` stay. A member that is `away` or waits for its share becomes
+// a voter only if too few others can, and so does one that leaves. A gone member votes only if all
+// are gone.
+std::vector<NodeId> VotersOf(const Topology& topology, const std::vector<NodeId>& before,
+                             const std::set<NodeId>& away = {});
 
 }  // namespace cartwheel::cluster

@@ -37,6 +37,7 @@ struct ClusterMap {
     int cluster_port = 0;
     bool is_self = false;
     bool healthy = false;
+    bool is_voter = false;  // it is one of those that agree on changes of the members
     // Ascending, and no two adjacent.
     struct Range {
       cluster::Slot first = 0;

@@ -47,9 +47,9 @@ std::string Count(size_t number, std::string_view of) {
   return fmt::format("{} {}{}", number, of, number == 1 ? "" : "s");
 }
 
-std::string_view StateOf(const ClusterMap::Node& node) {
-  if (node.is_self) return "this node";
-  return node.healthy ? "ok" : "lost";
+std::string StateOf(const ClusterMap::Node& node) {
+  const std::string state = node.is_self ? "this node" : node.healthy ? "ok" : "lost";
+  return node.is_voter ? state + ", voter" : state;
 }
 
 // By the place of a member.
@@ -102,7 +102,7 @@ std::vector<Row> RowsOf(const cluster::Ring& ring, const ClusterMap& map,
       rows.push_back({.name = fmt::format("  {:016x}", static_cast<uint64_t>(node.id)),
                       .address = AddressText(node),
                       .share = shares[at],
-                      .state = std::string(StateOf(node))});
+                      .state = StateOf(node)});
       rows[heading].share.Add(shares[at]);
     }
     total.share.Add(rows[heading].share);
@@ -141,7 +141,8 @@ std::string RingJson(const cluster::Ring& ring, const ClusterMap& map) {
                      {"weight", shares[at].weight},
                      {"partitions", shares[at].partitions},
                      {"first", shares[at].first},
-                     {"up", node.healthy}};
+                     {"up", node.healthy},
+                     {"voter", node.is_voter}};
     if (ring.has_regions()) facts["region"] = JsonText(ring.members()[at].region);
     return JsonOfMember(node, facts);
   };

@@ -29,7 +29,7 @@ TEST_F(AgreedTopologyTest, ANodeThatIsTakenOutKeepsTheRecordThatSaysSo) {
 }
 
 TEST_F(AgreedTopologyTest, AProposalThatNoVoterAnswersIsToldAsLostOnce) {
-  agreed_.Propose(*agreed_.topology(), 0);
+  agreed_.Propose(*agreed_.topology(), {}, 0);
   int lost = 0;
   for (int64_t now_us = 0; now_us < 120'000'000; now_us += 100'000) {
     agreed_.OnTime(now_us);

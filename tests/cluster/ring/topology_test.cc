@@ -309,6 +309,27 @@ TEST(Topology, WhoIsOnItsWayOutGivesWayToOtherVoters) {
   EXPECT_THAT(VotersOf(topology, voters), ElementsAre(NodeId{1}, NodeId{3}, NodeId{4}));
 }
 
+std::string ZonesOfVoters(const Topology& topology, const std::vector<NodeId>& voters) {
+  std::string zones;
+  for (const NodeId voter : voters) zones += FindMember(topology, voter)->zone;
+  return zones;
+}
+
+TEST(Topology, VotersAreSpreadOverZonesAndMachinesAndThenStay) {
+  Topology topology = Of(9);
+  for (size_t i = 0; i < 9; ++i) {
+    topology.members[i].zone = std::string(1, static_cast<char>('a' + i / 3));
+    topology.members[i].address.host = i == 2 ? "second" : "first";
+  }
+  const std::vector<NodeId> first = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
+  const std::vector<NodeId> voters = VotersOf(topology, first);
+  EXPECT_THAT(voters, ElementsAre(NodeId{1}, NodeId{3}, NodeId{4}, NodeId{5}, NodeId{7}));
+  EXPECT_EQ(VotersOf(topology, voters), voters);
+  EXPECT_EQ(VotersOf(topology, voters, {NodeId{7}}), voters);
+  EXPECT_EQ(ZonesOfVoters(topology, VotersOf(topology, first, {NodeId{7}, NodeId{8}, NodeId{9}})),
+            "aaabb");
+}
+
 TEST(Topology, VotersStayAndAreAtMostFive) {
   EXPECT_THAT(VotersOf(Of(2), {}), SizeIs(1));
   EXPECT_THAT(VotersOf(Of(2), {NodeId{2}}), ElementsAre(NodeId{2}));
