@@ -168,10 +168,11 @@ inline constexpr Command kDynRows[] = {
      .traits = kNeedsReplica,
      .is_secret = IsBehind<1>,
      .group = "dynamo",
-     .syntax = "[AUTH username password]",
+     .syntax = "[AUTH username password] [ACCEPT]",
      .summary = "Waits until this node's Redis replicas have every write.",
      .note = "The cluster refuses writes from then on, until `dyn-read-only` is set to no. AUTH is "
-             "for the replicas, which are asked whether commands have failed."},
+             "for the replicas, which are asked whether commands have failed. It fails if it "
+             "cannot be sure, unless ACCEPT is given."},
     HelpRow("dyn.export|help", "dynamo", "", 0),
     {.name = "dyn.extend",
      .arity = 3,
@@ -245,9 +246,10 @@ inline constexpr Command kDynRows[] = {
      .handler = With<DynImportCutover>,
      .traits = kNeedsReplica,
      .group = "dynamo",
-     .syntax = "[NOFENCE]",
+     .syntax = "[NOFENCE] [USERS] [ACCEPT]",
      .summary = "Ends an import from a running Redis without losing a write.",
-     .note = "The source refuses writes from then on, unless NOFENCE is given."},
+     .note = "The source refuses writes from then on, unless NOFENCE is given. USERS brings its "
+             "users. It fails if something is left out, unless ACCEPT is given."},
     {.name = "dyn.import|file",
      .arity = 3,
      .flags = kAdmin | kNoScript | kNoMulti,

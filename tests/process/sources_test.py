@@ -299,6 +299,35 @@ class WithoutReplication(WithLab):
             node("DYN.IMPORT", "CUTOVER")
             self.assertEqual(differing_keys(source, node), [])
 
+    def test_a_replica_that_loads_a_new_snapshot_is_compared_and_copied(self):
+        primary = self.lab.redis()
+        primary("MSET", "changed", 1, "deleted", 1)
+        source = self.lab.redis("--replicaof", "127.0.0.1", primary.port)
+        until(lambda: source("DBSIZE") == 2)
+        node, other = self.follow(source, "SCAN"), self.lab.redis()
+        other("MSET", "changed", 2, "new", 1)
+        source("REPLICAOF", "127.0.0.1", other.port)
+        until(lambda: source.info("master_link_status") == "up" and source.info("db0")["keys"] == 2)
+        self.assertEqual(node("DYN.IMPORT", "CUTOVER", "NOFENCE"), b"OK")
+        self.assertEqual(node("MGET", "changed", "deleted", "new"), [b"2", None, b"1"])
+
+    def test_keys_that_were_here_before_stay_and_have_to_be_accepted(self):
+        source, node = self.source(), self.lab.cartwheel()
+        node("SET", "own", 1)
+        self.follow(source, node=node)
+        self.assert_refused("had keys before.*ACCEPT", node, "CUTOVER")
+        self.assertEqual(source("SET", "not fenced", 1), b"OK")
+        self.assertIn(b"had keys before", node("DYN.IMPORT", "CUTOVER", "ACCEPT"))
+        self.assertEqual(node("MGET", "own", "not fenced"), [b"1", b"1"])
+
+    def test_users_are_missed_and_come_on_request(self):
+        source, nodes = self.source(), self.lab.cluster(3)
+        source("ACL", "SETUSER", "shop", "on", ">word", "~shop:*", "+@all")
+        self.follow(source, node=nodes[0])
+        self.assert_refused('1 users.*shop.*USERS', nodes[0], "CUTOVER")
+        self.assertEqual(nodes[0]("DYN.IMPORT", "CUTOVER", "USERS"), b"OK")
+        self.assertEqual(nodes[2].connect(username="shop", password="word").execute_command("ACL", "WHOAMI"), b"shop")
+
     def test_a_source_whose_info_lists_no_databases_is_scanned_whole(self):
         source, node = self.source(), self.lab.cartwheel()
         source.connect(db=3).set("far", 1)

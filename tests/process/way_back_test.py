@@ -123,6 +123,18 @@ class Alone(WithReplica):
         self.hand_over(node, replica)
         self.assertEqual(differing_keys(node, replica), [])
 
+    def test_a_cutover_waits_for_the_writes_of_another_region(self):
+        nodes = self.lab.cluster(6, "--dyn-rpc-timeout", 5000, "--dyn-deadline", 20_000, linked=b" connected",
+                                 each=lambda i: ("--cluster-region", "east" if i < 3 else "west"))
+        replica = self.replica_of(nodes[0])
+        for node in nodes[:3]:
+            node.process.send_signal(signal.SIGSTOP)
+        ask_all(nodes[3].client, (("SET", i, b"x" * 100_000) for i in range(500)))
+        for node in nodes[:3]:
+            node.process.send_signal(signal.SIGCONT)
+        self.hand_over(nodes[0], replica)
+        self.assertEqual(replica("DBSIZE"), 500)
+
     def test_a_cutover_needs_a_replica_and_one_that_fails_lets_clients_write(self):
         node = self.lab.cartwheel()
         self.assertRaisesRegex(redis.ResponseError, "needs a Redis", node, "DYN.EXPORT", "CUTOVER")
@@ -142,7 +154,8 @@ class Alone(WithReplica):
         replica = self.replica_of(node, "--rename-command", "FLUSHALL", "")
         node("FLUSHALL")
         replica("CONFIG", "SET", "requirepass", "word")
-        self.assertRegex(node("DYN.EXPORT", "CUTOVER").decode(), "^OK; see that .* the replica at .* NOAUTH")
+        self.assertRaisesRegex(redis.ResponseError, "NOAUTH.*ACCEPT", node, "DYN.EXPORT", "CUTOVER")
+        self.assertRegex(node("DYN.EXPORT", "CUTOVER", "ACCEPT").decode(), "^OK; see that .* the replica at .* NOAUTH")
         node("CONFIG", "SET", "dyn-read-only", "no")
         self.assertRaisesRegex(redis.ResponseError, f"1 commands have failed at the replica at .*:{replica.port}",
                                node, "DYN.EXPORT", "CUTOVER", "AUTH", "default", "word")

@@ -15,9 +15,11 @@ constexpr std::string_view kNamesOfDifferences[] = {"other_value", "other_expiry
 
 }  // namespace
 
-Comparison::Comparison(Dialer& dialer, SourceOptions options, int databases)
+Comparison::Comparison(Dialer& dialer, SourceOptions options, int databases,
+                       OnDifference on_difference)
     : dialer_(dialer),
       databases_(databases),
+      on_difference_(std::move(on_difference)),
       source_map_(dialer, std::move(options)),
       own_map_(dialer, {.address = SourceAddress::Self("compare")}),
       source_(dialer, source_map_),
@@ -101,6 +103,7 @@ void Comparison::Note(const DumpedKey& theirs, const DumpedKey& ours) {
   constexpr size_t kMostExamples = 20;
   if (theirs.payload.empty() && ours.payload.empty()) return;
   const auto difference = Compare(theirs, ours);
+  if (difference && on_difference_ && on_difference_(theirs.key, *difference)) return;
   if (!difference) {
     ++equal_;
   } else if (looks_ < kLooksAtSuspects && suspects_.size() < kMostSuspects) {
@@ -114,16 +117,18 @@ void Comparison::Note(const DumpedKey& theirs, const DumpedKey& ours) {
   }
 }
 
+uint64_t Comparison::CountDifferent() const {
+  return std::ranges::fold_left(differences_, uint64_t{0}, std::plus());
+}
+
 void Comparison::Reply(resp::ReplyWriter& reply) const {
   const auto add = [&reply](std::string_view name, uint64_t count) {
     reply.Bulk(name);
     reply.Integer(static_cast<int64_t>(count));
   };
-  uint64_t different = 0;
-  for (const uint64_t count : differences_) different += count;
   reply.Map(differences_.size() + 3);
   add("equal", equal_);
-  add("different", different);
+  add("different", CountDifferent());
   for (size_t i = 0; i < differences_.size(); ++i) add(kNamesOfDifferences[i], differences_[i]);
   reply.Bulk("examples");
   reply.Array(examples_.size());

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,14 +21,19 @@ namespace cartwheel::server {
 
 class Comparison final : public Inspection {
  public:
+  enum class Difference : uint8_t { kValue, kExpiry, kOnlyAtSource, kOnlyHere };
+  // Gets each key that differs. Returns true if it deals with the key, which then does not count.
+  using OnDifference = std::function<bool(const StoredKey&, Difference)>;
+
   // The dialer outlives it.
-  Comparison(Dialer& dialer, SourceOptions options, int databases);
+  Comparison(Dialer& dialer, SourceOptions options, int databases, OnDifference on_difference = {});
 
   std::expected<bool, std::string> Work(Now now) override;
   void Reply(resp::ReplyWriter& reply) const override;
+  uint64_t CountDifferent() const;
+  const std::vector<std::string>& examples() const { return examples_; }
 
  private:
-  enum class Difference : uint8_t { kValue, kExpiry, kOnlyAtSource, kOnlyHere };
   enum class Stage : uint8_t { kMapping, kSourceKeys, kOwnKeys, kSuspects };
 
   std::expected<bool, std::string> GoOn(Now now);
@@ -37,6 +43,7 @@ class Comparison final : public Inspection {
 
   Dialer& dialer_;
   int databases_;
+  OnDifference on_difference_;
   SourceMap source_map_;
   SourceMap own_map_;
   KeyReader source_;

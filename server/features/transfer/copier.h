@@ -54,6 +54,7 @@ class Copier {
   const std::string& trouble() const { return trouble_; }
   uint64_t failures() const { return failures_; }
   // Keys that were here before the import cannot be told from its own, and were not read again.
+  bool has_found_keys() const { return loader_.queue().found_keys(); }
   bool has_skipped_recheck() const { return has_skipped_recheck_; }
 
  private:

@@ -22,15 +22,16 @@ size_t SilentMembers(const Member& member) {
 }  // namespace
 
 ExportCutover::ExportCutover(const Config& config, const Member& member, Clients& clients,
-                             RedisReplicas& replicas, Dialer& dialer, std::vector<std::string> auth,
-                             Session& caller, Now now)
+                             RedisReplicas& replicas, RegionDrain& drain, Dialer& dialer,
+                             Options options, Session& caller, Now now)
     : config_(config),
       member_(member),
       clients_(clients),
       replicas_(replicas),
+      drain_(drain),
       client_(dialer, SourceAddress::Self("export")),
       replica_errors_(dialer),
-      auth_(std::move(auth)),
+      options_(std::move(options)),
       caller_(clients, caller),
       was_read_only_(config.dyn_read_only),
       until_us_(now.monotonic_us + kExportCutoverUs) {
@@ -42,6 +43,7 @@ bool ExportCutover::Work(Now now) {
     error_ = answers->error();
   if (client_.is_asking()) return false;
   if (error_.empty()) error_ = WhyGiveUp(now);
+  if (error_.empty()) error_ = WhyNotSure();
   if (!error_.empty()) {
     if (is_urgent() && !was_read_only_ &&
         std::exchange(stage_, Stage::kUnfencing) != Stage::kUnfencing) {
@@ -58,14 +60,14 @@ bool ExportCutover::Work(Now now) {
     until_us_ = now.monotonic_us + kExportCutoverUs;
     for (const RedisReplicas::Replica& replica : replicas_.all()) {
       if (awaited_.contains(replica.id))
-        replica_errors_.Ask({replica.host, replica.port, replica.has_tls, auth_});
+        replica_errors_.Ask({replica.host, replica.port, replica.has_tls, options_.auth});
     }
   }
   if (!replica_errors_.Work(now.monotonic_us)) return false;
-  error_ = replica_errors_.failed();
+  error_ = replica_errors_.failed().empty() ? WhyNotSure() : replica_errors_.failed();
   if (!error_.empty()) return false;
   LogNotice("the Redis replicas have all writes");
-  caller_.Answer(clients_, "", now, Remark());
+  caller_.Answer(clients_, "", now, Doubt());
   return true;
 }
 
@@ -81,6 +83,21 @@ bool ExportCutover::IsDrained(Now now) {
     until_us_ = now.monotonic_us + kExportCutoverUs;
     fenced_us_ = now.monotonic_us;
     compares_us_ = fenced_us_ + kLeasesComeWithinUs;
+    return false;
+  }
+  if (stage_ == Stage::kFencing && member_.has_peers() && member_.node().ring().has_regions()) {
+    stage_ = Stage::kAwaitingRegions;
+    drain_.Begin();
+  }
+  if (stage_ == Stage::kAwaitingRegions) {
+    const bool is_over = drain_.IsOver();
+    if (!is_over && now.monotonic_us < fenced_us_ + kExportCutoverUs / 2) return false;
+    lacks_regions_ = !is_over;
+    stage_ = Stage::kAwaitingLeases;
+    until_us_ = now.monotonic_us + kExportCutoverUs;
+    fenced_us_ = now.monotonic_us;
+    compares_us_ = fenced_us_ + kLeasesComeWithinUs;
+    client_.Ask({"CONFIG", "SET", "dyn-read-only", "yes"});
     return false;
   }
   if (stage_ != Stage::kDraining) {
@@ -140,16 +157,20 @@ bool ExportCutover::AreAcknowledged(bool needs_all_keys) {
   return are_all;
 }
 
-std::string ExportCutover::Remark() const {
+// Returns why the replicas may lack a write, as far as that is known by now, or "".
+std::string ExportCutover::Doubt() const {
   if (const size_t silent = SilentMembers(member_); silent > 0)
     return std::to_string(silent) +
            " of the members do not answer. If they run, they may still take writes";
-  // A lease says nothing about the writes that are still on their way from another region.
-  const bool has_regions = member_.has_peers() && member_.node().ring().has_regions();
-  return lacks_leases_ || has_regions
-             ? "this node could not make sure that it has all earlier writes; run "
-               "DYN.IMPORT COMPARE"
-             : replica_errors_.unknown();
+  if (lacks_regions_) return "the writes of another region have not all arrived; see INFO regions";
+  return lacks_leases_ ? "this node could not make sure that it has all earlier writes; run "
+                         "DYN.IMPORT COMPARE"
+                       : replica_errors_.unknown();
+}
+
+std::string ExportCutover::WhyNotSure() const {
+  const std::string doubt = options_.accepts_doubts ? "" : Doubt();
+  return doubt.empty() ? "" : doubt + ". Add ACCEPT to go on all the same";
 }
 
 }  // namespace cartwheel::server

@@ -4,13 +4,16 @@
 // 1. It waits until the replicas are close behind.
 // 2. It sets dyn-read-only, whose reply comes when the peers have it. Their last writes, and their
 // news of these, have come over the same links before.
+// With other regions, it waits until their writes are here (region_drain.h), and then asks the
+// peers once more.
 // 3. It waits for the leases of this node's partitions, which show that no earlier write is missing
 // here (docs/terms-and-leases.md: E1). Where a lease does not come, a write is missing that no node
 // is going to send, so it has the owners compare those partitions.
 // 4. It waits until the replicas have acknowledged all keys that changed.
 // 5. It asks each replica whether commands have failed there.
 //
-// A cutover that fails lets the cluster take writes again.
+// It fails if one of these steps leaves a doubt, unless the operator accepts that. A cutover that
+// fails lets the cluster take writes again.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +23,7 @@
 #include <vector>
 
 #include "server/features/transfer/redis_replicas.h"
+#include "server/features/transfer/region_drain.h"
 #include "server/features/transfer/replica_errors.h"
 #include "server/features/transfer/source_client.h"
 
@@ -27,9 +31,14 @@ namespace cartwheel::server {
 
 class ExportCutover {
  public:
-  // All references outlive it. `auth` has the arguments of AUTH at the replicas.
+  struct Options {
+    std::vector<std::string> auth{};  // the arguments of AUTH at the replicas
+    bool accepts_doubts = false;
+  };
+
+  // All references outlive it.
   ExportCutover(const Config& config, const Member& member, Clients& clients,
-                RedisReplicas& replicas, Dialer& dialer, std::vector<std::string> auth,
+                RedisReplicas& replicas, RegionDrain& drain, Dialer& dialer, Options options,
                 Session& caller, Now now);
 
   // Returns true once the caller has its reply.
@@ -40,6 +49,7 @@ class ExportCutover {
   enum class Stage : uint8_t {
     kCatchingUp,
     kFencing,
+    kAwaitingRegions,
     kAwaitingLeases,
     kDraining,
     kAsking,
@@ -50,15 +60,17 @@ class ExportCutover {
   std::string WhyGiveUp(Now now) const;
   bool HasLeases(Now now) const;
   bool AreAcknowledged(bool needs_all_keys);
-  std::string Remark() const;
+  std::string Doubt() const;
+  std::string WhyNotSure() const;
 
   const Config& config_;
   const Member& member_;
   Clients& clients_;
   RedisReplicas& replicas_;
+  RegionDrain& drain_;
   SourceClient client_;
   ReplicaErrors replica_errors_;
-  std::vector<std::string> auth_;
+  Options options_;
   Caller caller_;
   bool was_read_only_;
   Stage stage_ = Stage::kCatchingUp;
@@ -68,6 +80,7 @@ class ExportCutover {
   int64_t fenced_us_ = 0;
   int64_t compares_us_ = 0;  // when it next asks the owners to compare
   bool lacks_leases_ = false;
+  bool lacks_regions_ = false;
   std::string error_;
 };
 

@@ -29,7 +29,7 @@ void Importer::Begin(std::unique_ptr<Import> import, std::string source, ImportS
 
 std::string Importer::BeginFrom(const SourceOptions& source, Session& caller) {
   if (import_ != nullptr) return WhyNotBegin();
-  auto import = std::make_unique<RedisImport>(dialer_, source, config_.databases);
+  auto import = std::make_unique<RedisImport>(dialer_, access_, source, config_.databases);
   from_redis_ = import.get();
   Begin(std::move(import), source.address.name(), ImportState::kConnecting);
   caller_ = Caller(clients_, caller);
@@ -48,13 +48,13 @@ std::string Importer::BeginFile(const std::string& path, Session* caller) {
   return "";
 }
 
-std::string Importer::BeginCutover(bool fences, Session& caller) {
+std::string Importer::BeginCutover(const CutoverOptions& options, Session& caller) {
   if (status_.state == ImportState::kFailed)
     return "a cutover needs import_state:following, and the import has failed: " + status_.error;
   if (status_.state != ImportState::kFollowing)
     return fmt::format("a cutover needs import_state:following, and it is {}; see INFO import",
                        NameOf(status_.state));
-  from_redis_->BeginCutover(fences);
+  from_redis_->BeginCutover(options);
   status_.state = ImportState::kCuttingOver;
   caller_ = Caller(clients_, caller);
   Wake();

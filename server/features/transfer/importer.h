@@ -6,24 +6,27 @@
 
 #include "server/core/own_client.h"
 #include "server/features/job/import_job.h"
+#include "server/features/transfer/cutover_options.h"
 #include "server/features/transfer/import.h"
 #include "server/features/transfer/source_map.h"
 #include "server/invoke/lifecycle.h"
 
 namespace cartwheel::server {
 
+class AccessControl;
 class RedisImport;
 
 class Importer {
  public:
   // All arguments outlive it.
   Importer(Dialer& dialer, const Config& config, cluster::Replica& replica, const Member& member,
-           Clients& clients, Lifecycle& lifecycle, Jobs& jobs)
+           Clients& clients, AccessControl& access, Lifecycle& lifecycle, Jobs& jobs)
       : dialer_(dialer),
         config_(config),
         replica_(replica),
         member_(member),
         clients_(clients),
+        access_(access),
         lifecycle_(lifecycle),
         job_(jobs) {}
 
@@ -33,7 +36,7 @@ class Importer {
   // ... or at the end. Without a caller it is --import: clients get LOADING meanwhile, and a
   // failure ends the server.
   std::string BeginFile(const std::string& path, Session* caller);
-  std::string BeginCutover(bool fences, Session& caller);
+  std::string BeginCutover(const CutoverOptions& options, Session& caller);
   std::string Stop(Session& caller);
 
   // The work goes on at the next tick.
@@ -56,6 +59,7 @@ class Importer {
   cluster::Replica& replica_;
   const Member& member_;
   Clients& clients_;
+  AccessControl& access_;
   Lifecycle& lifecycle_;
   ImportJob job_;
   int64_t due_us_ = INT64_MAX;

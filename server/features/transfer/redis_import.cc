@@ -9,8 +9,10 @@
 
 namespace cartwheel::server {
 
-RedisImport::RedisImport(Dialer& dialer, SourceOptions options, int databases)
+RedisImport::RedisImport(Dialer& dialer, AccessControl& access, SourceOptions options,
+                         int databases)
     : Import(dialer, databases),
+      access_(access),
       map_(dialer, std::move(options)),
       copies_(AddLoader(Loader::Source::kCopies)),
       copier_(dialer, map_, copies_, databases),
@@ -93,14 +95,15 @@ bool RedisImport::HasOtherPrimaries() const {
 
 // Returns how a cutover has ended, or nullopt.
 std::optional<std::string> RedisImport::CutOver(Now now) {
-  if (!wants_fence_) return std::nullopt;
-  if (!cutover_) cutover_.emplace(shared_, shards_, *wants_fence_, now);
+  if (!wanted_cutover_) return std::nullopt;
+  if (!cutover_) cutover_.emplace(shared_, shards_, access_, *wanted_cutover_, now);
   if (const std::string why = Failure(); !why.empty()) cutover_->Abort(why);
   if (HasOtherPrimaries()) cutover_->Abort("the source's primaries have just changed; try again");
   auto outcome = cutover_->Work(now, CountUncertainKeys());
   if (!outcome) return std::nullopt;
+  left_out_ = cutover_->WhatIsLeftOut();
   cutover_.reset();
-  wants_fence_.reset();
+  wanted_cutover_.reset();
   if (!outcome->empty()) LogWarning("the cutover has failed: " + *outcome);
   return outcome;
 }
@@ -110,7 +113,7 @@ std::optional<std::string> RedisImport::CutOver(Now now) {
 // A cutover takes its fences away before the import fails.
 ImportStatus::State RedisImport::StateNow() {
   using enum ImportStatus::State;
-  if (wants_fence_) return kCuttingOver;
+  if (wanted_cutover_) return kCuttingOver;
   if (!Failure().empty()) return kFailed;
   const auto is_connected = [](const Shard& each) {
     return each.is_accepted() && each.trouble().empty();
@@ -143,16 +146,7 @@ std::string RedisImport::Remark(ImportStatus::State state) const {
                      "may be of different moments",
                      scans->method());
   }
-  std::string remark;
-  for (const auto& [what, count] : tally_.counts.left_out)
-    remark += fmt::format("{}{} {}", remark.empty() ? "left out: " : ", ", count, what);
-  if (copier_.has_skipped_recheck()) {
-    remark += remark.empty() ? "" : "; ";
-    remark +=
-        "keys that the source has deleted may still be here, as this server had keys before; "
-        "DYN.IMPORT COMPARE lists them";
-  }
-  return remark;
+  return left_out_;
 }
 
 void RedisImport::ShowProgress(Now now, ImportStatus& status) {

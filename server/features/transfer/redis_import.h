@@ -13,12 +13,12 @@ namespace cartwheel::server {
 
 class RedisImport final : public Import {
  public:
-  // The dialer outlives it.
-  RedisImport(Dialer& dialer, SourceOptions options, int databases);
+  // The references outlive it.
+  RedisImport(Dialer& dialer, AccessControl& access, SourceOptions options, int databases);
 
   bool Work(Now now, ImportStatus& status) override;
   // Only in the state kFollowing.
-  void BeginCutover(bool fences) { wants_fence_ = fences; }
+  void BeginCutover(const CutoverOptions& options) { wanted_cutover_ = options; }
 
  private:
   void FollowMap();
@@ -30,15 +30,17 @@ class RedisImport final : public Import {
   std::string Remark(ImportStatus::State state) const;
   void ShowProgress(Now now, ImportStatus& status);
 
+  AccessControl& access_;
   SourceMap map_;
   Loader& copies_;
   Copier copier_;
   Shard::Shared shared_;
   std::list<Shard> shards_;
   bool has_new_map_ = false;
-  bool is_accepted_ = false;         // by all primaries, once
-  bool is_loaded_ = false;           // the copies of the snapshots too
-  std::optional<bool> wants_fence_;  // while a cutover is asked for
+  bool is_accepted_ = false;  // by all primaries, once
+  bool is_loaded_ = false;    // the copies of the snapshots too
+  std::optional<CutoverOptions> wanted_cutover_;
+  std::string left_out_;  // with the operator's consent
   std::optional<Cutover> cutover_;
 };
 

@@ -106,15 +106,9 @@ void Shard::OnInfo(SourceInfo info) {
   const size_t known = databases_.size();
   for (const auto& [database, keys] : info.keys) databases_.insert(database);
   const bool has_new_database = databases_.size() > known;
-  // Two connections ask, so only a count that has fallen far was reset.
-  const bool was_reset = has_listened_ && info.commands < info_->commands / 2;
-  if (was_reset) option_changes_ = 0;
-  if (has_listened_ && (was_reset || info.flushes != info_->flushes ||
+  if (has_listened_ && (info.flushes != info_->flushes ||
                         (has_new_database && notices_->way() == NoticeLink::Way::kTracking)))
     LoseTrack(home_ | primary_.slots, /*may_have_new_keys=*/true);
-  // The notifications may have been off for a moment.
-  if (info.option_changes > option_changes_ && notices_ && notices_->is_notified()) ListenAgain();
-  option_changes_ = std::max(option_changes_, info.option_changes);
   info_ = std::move(info);
 }
 
@@ -259,8 +253,8 @@ void Shard::BeginLastCopies() {
   functions_ = Functions::kWanted;
   poll_at_us_ = 0;
   shared_.copier.NoteStreams();
-  // Only INFO tells of a flush, and of a database that gets its first key.
-  if (notices_->way() == NoticeLink::Way::kUnsure || !info_->lists_commands || info_->keys.empty())
+  // A comparison would find all of this too, but would then have to be repeated.
+  if (notices_->way() == NoticeLink::Way::kUnsure)
     LoseTrack(home_ | primary_.slots, /*may_have_new_keys=*/true);
 }
 

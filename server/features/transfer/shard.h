@@ -51,8 +51,6 @@ class Shard final : Loader::Detour {
   // now, or "". Then is_caught_up() says whether all changes before that INFO are done or dirty.
   std::string AimAt(const SourceInfo& info, std::string_view cluster_nodes);
   bool is_caught_up() const;
-  // The cutover is going to send one CONFIG SET, which changes no notifications.
-  void ExpectOptionChange() { ++option_changes_; }
   // The source takes no more writes. Has all that is in doubt copied.
   void BeginLastCopies();
   bool is_idle() const;
@@ -107,7 +105,6 @@ class Shard final : Loader::Detour {
   uint64_t aim_ = 0;  // the replica's offset
   std::optional<KeyScan> scan_;
   uint64_t scanned_ = 0;
-  uint64_t option_changes_ = 0;  // at the source, as far as they are known to do no harm
   bool has_listened_ = false;
   bool has_scanned_ = false;
 };

@@ -16,19 +16,21 @@ struct SideStateRow {
   std::string_view name;
   // With this word a restore brings it. Without a word, each restore of all keys does.
   std::string_view word;
-  bool is_imported;
+  bool is_imported;  // with its word, if it has one
 };
 
 inline constexpr SideStateRow kSideStates[] = {
     {SideState::kFunctions, "functions", "", true},
-    {SideState::kUsers, "users", "USERS", false},
+    {SideState::kUsers, "users", "USERS", true},
     {SideState::kTagRules, "tag rules", "", false},
     {SideState::kOptions, "shared options", "OPTIONS", false}};
 
 inline std::string WhatImportsLack() {
   std::string names;
   for (const SideStateRow& row : kSideStates) {
-    if (!row.is_imported) names.append(names.empty() ? "" : ", ").append(row.name);
+    if (row.is_imported && row.word.empty()) continue;
+    names.append(names.empty() ? "" : ", ").append(row.name);
+    if (row.is_imported) names.append(" (but for DYN.IMPORT CUTOVER ").append(row.word).append(")");
   }
   return "an import does not bring: " + names;
 }

@@ -15,11 +15,9 @@ struct SourceInfo {
   std::optional<uint64_t> offset;
   std::map<uint64_t, uint64_t> keys{};  // of each database that has some
   uint64_t libraries = 0;
-  uint64_t flushes = 0;         // calls of FLUSHALL, FLUSHDB and SWAPDB, if INFO has its commands
-  uint64_t option_changes = 0;  // calls of CONFIG SET, from Redis 7.0 on
-  uint64_t commands = 0;        // since the start, or since CONFIG RESETSTAT
-  uint64_t failed_of_primary = 0;  // commands that have failed at a replica, since the same
-  bool lists_commands = false;
+  uint64_t flushes = 0;  // calls of FLUSHALL, FLUSHDB and SWAPDB, if INFO has its commands
+  uint64_t failed_of_primary =
+      0;  // commands that have failed at a replica, since its start or CONFIG RESETSTAT
   bool is_replica = false;
   bool has_own_writes = false;  // it is a replica that takes writes, which it passes on to nobody
   bool is_in_cluster = false;

@@ -23,6 +23,7 @@ class Tally {
   void LeaveOut(std::string what, const std::string& first);
   // A key counts once, however often it comes.
   void LeaveOutKey(std::string_view type, const StoredKey& key);
+  bool IsLeftOut(const StoredKey& key) const { return left_out_keys_.contains(KeyHash()(key)); }
 
   ImportCounts counts;
 

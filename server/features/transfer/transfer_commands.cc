@@ -9,6 +9,7 @@
 #include "server/features/transfer/comparison.h"
 #include "server/features/transfer/source_check.h"
 #include "server/features/transfer/transfers.h"
+#include "server/invoke/access_control.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
@@ -101,11 +102,26 @@ void DynImportFile(CommandContext& context, const Member& member, Transfers& tra
     ReplyIfRefused(context, transfers.importer.BeginFile(path, &context.session));
 }
 
-void DynImportCutover(CommandContext& context, Transfers& transfers) {
-  const Args options = context.args.subspan(2);
-  if (options.size() > 1 || (options.size() == 1 && !EqualsIgnoreCase(options[0], "nofence")))
-    return context.reply.Error(kSyntaxError);
-  ReplyIfRefused(context, transfers.importer.BeginCutover(options.empty(), context.session));
+void DynImportCutover(CommandContext& context, AccessControl& access, Transfers& transfers) {
+  CutoverOptions options;
+  for (const std::string_view word : context.args.subspan(2)) {
+    if (EqualsIgnoreCase(word, "nofence")) {
+      options.fences = false;
+    } else if (EqualsIgnoreCase(word, "users")) {
+      options.brings_users = true;
+    } else if (EqualsIgnoreCase(word, "accept")) {
+      options.accepts_left_out = true;
+    } else {
+      return context.reply.Error("ERR syntax error; the options are NOFENCE, USERS and ACCEPT");
+    }
+  }
+  if (options.brings_users) {
+    constexpr std::string_view kSetUser[] = {"acl", "setuser"};
+    const std::string denial = access.WhyDenied(context.session, *FindByArgs(kSetUser), kSetUser,
+                                                AccessControl::Place::kRequest, context.now);
+    if (!denial.empty()) return context.reply.Error(denial);
+  }
+  ReplyIfRefused(context, transfers.importer.BeginCutover(options, context.session));
 }
 
 void DynImportStop(CommandContext& context, Transfers& transfers) {
@@ -132,19 +148,27 @@ void DynImportCompare(CommandContext& context, const Config& config, const Membe
 
 void DynExportCutover(CommandContext& context, const Config& config, const Member& member,
                       Clients& clients, Transfers& transfers) {
-  const Args options = context.args.subspan(2);
-  if (!options.empty() && (options.size() != 3 || !EqualsIgnoreCase(options[0], "auth")))
-    return context.reply.Error("ERR syntax error; the one option is AUTH username password");
-  std::vector<std::string> auth;
-  if (!options.empty()) auth = {std::string(options[1]), std::string(options[2])};
+  ExportCutover::Options options;
+  for (Args rest = context.args.subspan(2); !rest.empty(); rest = rest.subspan(1)) {
+    if (EqualsIgnoreCase(rest[0], "accept")) {
+      options.accepts_doubts = true;
+    } else if (EqualsIgnoreCase(rest[0], "auth") && rest.size() >= 3) {
+      options.auth = {std::string(rest[1]), std::string(rest[2])};
+      rest = rest.subspan(2);
+    } else {
+      return context.reply.Error(
+          "ERR syntax error; the options are AUTH username password and ACCEPT");
+    }
+  }
   const auto& replicas = transfers.replicas.all();
   if (transfers.export_cutover) return context.reply.Error("ERR a cutover runs already");
   if (replicas.empty() || !std::ranges::all_of(replicas, &RedisReplicas::Replica::is_online))
     return context.reply.Error(
         "ERR a cutover needs a Redis that is a replica of this node, with state=online in INFO "
         "replication");
-  transfers.export_cutover.emplace(config, member, clients, transfers.replicas, transfers.dialer,
-                                   std::move(auth), context.session, context.now);
+  transfers.export_cutover.emplace(config, member, clients, transfers.replicas, transfers.drain,
+                                   transfers.dialer, std::move(options), context.session,
+                                   context.now);
   transfers.Wake();
 }
 

@@ -11,10 +11,12 @@ namespace cartwheel::server {
 Transfers::Transfers(Server& server, const CoreParts& core, PostOffice& post, Jobs& jobs,
                      const KeyNews& news)
     : own_links(server),
-      importer(dialer, core.config, core.replica, core.member, core.clients, core.lifecycle, jobs),
+      importer(dialer, core.config, core.replica, core.member, core.clients, core.access,
+               core.lifecycle, jobs),
       inspector(core.clients),
       exporter(core.config, post, core.blocks, core.clients, core.options.seed),
       replicas(core.config, core.replica, core.member, core.clients, core.subscribers, news),
+      drain(core.member, core.cluster_calls),
       post_(post) {}
 
 void Transfers::EndTurn(bool has_own_replies, Now /*now*/) {

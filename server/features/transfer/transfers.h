@@ -27,6 +27,7 @@ struct Transfers final : TurnPart {
   Inspector inspector;
   Exporter exporter;
   RedisReplicas replicas;
+  RegionDrain drain;
   std::optional<ExportCutover> export_cutover{};
 
   // Call when an internal client of theirs has replies, or a source has sent something.
