@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/members/partition_health.h"
 #include "cluster/wire/message_codec.h"
 #include "storage/check.h"
 
@@ -72,10 +73,16 @@ void Node::NoteStatus(bool in_cluster, const Ownership& ownership) {
                        !own->has_planned_weight;
 }
 
-CopiesCount Node::CountCopies(const Levels& levels) const {
-  if (!status_.in_cluster) return {};
-  return repair_.copies().Count(
-      ring_, [this](NodeId node) { return routing_.IsHealthy(node); }, levels);
+ServiceHealth Node::HealthAt(const Levels& levels, int64_t now_us) const {
+  if (!status_.in_cluster)
+    return {.unreadable = kPartitions, .unwritable = kPartitions, .undecidable = kPartitions};
+  const auto reaches_majority = [&](Partition partition) {
+    const Way way = ways_.To(partition, now_us);
+    return way.exists && !way.lacks_room;
+  };
+  return HealthOf({ring_, repair_.copies(),
+                   [this](NodeId node) { return routing_.IsHealthy(node); }, reaches_majority},
+                  levels);
 }
 
 std::vector<Partition> Node::Arrived() const {

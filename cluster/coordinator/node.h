@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/base/service_health.h"
 #include "cluster/coordinator/copies_waits.h"
 #include "cluster/coordinator/deferred_messages.h"
 #include "cluster/coordinator/disk_watch.h"
@@ -75,9 +76,8 @@ class Node {
   // its peers that it is full.
   bool is_full() const { return disk_.is_full(); }
   const NodeStatistics& statistics() const { return statistics_; }
-  // Returns how many complete copies the partitions have, as far as this node knows, and whether
-  // enough nodes answer to serve clients with `levels`.
-  CopiesCount CountCopies(const Levels& levels) const;
+  // Returns what this node can do for clients with `levels`, as of the last turn.
+  ServiceHealth HealthAt(const Levels& levels, int64_t now_us) const;
 
   // --- The parts of the Node
 

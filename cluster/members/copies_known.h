@@ -1,29 +1,18 @@
-// Tracks how many copies each partition has, as far as this node knows. A copy counts if it is
-// complete and its owner answers. Members tell each other which of their replicas are not complete.
+// Tracks which copies of each partition are complete, as far as this node knows. Members tell each
+// other which of their replicas are not.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
 
-#include "cluster/base/levels.h"
 #include "cluster/base/node_id.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
 namespace cartwheel::cluster {
-
-struct CopiesCount {
-  size_t least = 0;          // the fewest complete copies that a partition has
-  size_t without_owner = 0;  // partitions with no complete copy at an owner that answers
-  // Whether enough nodes for R and W answer, and at least one owner of each partition does.
-  bool can_serve = false;
-
-  bool operator==(const CopiesCount&) const = default;
-};
 
 class CopiesKnown {
  public:
@@ -41,9 +30,6 @@ class CopiesKnown {
   // message over the new link if any of its replicas is not complete.
   void PeerUp(NodeId peer) { changes_ += rebuilding_.erase(peer); }
 
-  // `answers` says whether a node answers. `levels` has the R and W that clients ask for.
-  CopiesCount Count(const Ring& ring, const std::function<bool(NodeId)>& answers,
-                    const Levels& levels) const;
   // Whether the node's replica is complete in the partition, or in all of `partitions`, according
   // to the node's last message. A node that has sent no message counts as complete.
   bool IsComplete(NodeId node, Partition partition) const;

@@ -190,6 +190,7 @@ struct CallCounts {
   uint64_t decisions = 0;
   // The sloppy commands of this node's clients, by cause.
   uint64_t sloppy_without_majority = 0;
+  uint64_t writes_without_majority = 0;  // among these
   uint64_t sloppy_by_wish = 0;  // DYN.SET, R 1, and W 1 or `dyn-undecided` before a cut is certain
   uint64_t sloppy_in_upgrade = 0;
   // The commands that have run here without a write that their client has seen in another region.

@@ -143,7 +143,10 @@ bool Holds::Passes(CoordinatedCall& call, IntentState intent) {
   if ((!config_.dyn_undecided && (intent != IntentState::kPassable || NeedsOutcome(call))) ||
       (levels.pr >= majority && levels.pw >= majority))
     return false;
-  counts_.sloppy_without_majority += std::exchange(call.has_passed_intent, true) ? 0 : 1;
+  if (!std::exchange(call.has_passed_intent, true)) {
+    ++counts_.sloppy_without_majority;
+    counts_.writes_without_majority += call.only_reads() ? 0 : 1;
+  }
   return true;
 }
 

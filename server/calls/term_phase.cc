@@ -207,6 +207,8 @@ CallStage TermPhase::BecomeSloppy(CoordinatedCall& call, const Failure& refusal,
   call.options.is_exact = false;
   if (was_exact) {
     ++count;
+    if (&count == &parts_.counts.sloppy_without_majority && !call.only_reads())
+      ++parts_.counts.writes_without_majority;
     const cluster::KeyRef& ref = call.request.keys[0];
     call.relay_to = call.ordering == Ordering::kNone ? node_.routing().NearestOwnerOf(ref)
                                                      : node_.routing().CoordinatorOf(ref);

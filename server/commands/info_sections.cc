@@ -342,6 +342,8 @@ void AddStorage(InfoContext& info) {
   text.Add("engine", engine.name());
   text.Add("bytes_on_disk", engine.usage().bytes_on_disk);
   text.Add("bytes_in_use", engine.usage().bytes_in_use);
+  if (const auto seconds = info.parts.oversight.pulse.forecast().SecondsUntilFull())
+    text.Add("storage_full_in_seconds", *seconds);
   text.AddBytes("maxstorage", config.max_storage());
   text.Add("maxstorage_policy", NameOf(config.eviction_policy));
   text.Add("storage_full", engine.IsFull() ? 1 : 0);
@@ -367,12 +369,22 @@ void AddMoves(InfoText& text, const cluster::Node& node) {
   text.Add("stale_requests_refused", node.statistics().refused_stale);
 }
 
+void AddHealth(InfoText& text, const Member& member, Now now) {
+  const cluster::ServiceHealth health = member.HealthAt(now);
+  text.Add("cluster_state", health.can_serve() ? "ok" : "fail");
+  text.Add("cluster_formed", member.is_formed() && !member.keeps_out() ? 1 : 0);
+  text.Add("cluster_known_nodes", member.node().ring().members().size());
+  text.Add("min_copies", health.least_copies);
+  text.Add("partitions_without_owner", health.without_owner);
+  text.Add("partitions_unreadable", health.unreadable);
+  text.Add("partitions_unwritable", health.unwritable);
+  text.Add("partitions_undecidable", health.undecidable);
+  text.Add("partitions_without_spare", health.without_spare);
+}
+
 void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   cluster::Node& node = self.node();
-  const cluster::CopiesCount copies = node.CountCopies(self.default_levels());
   text.Add("common_protocol", node.peers().version().common());
-  text.Add("min_copies", copies.least);
-  text.Add("partitions_without_owner", copies.without_owner);
   const cluster::NodeStatistics& of_node = node.statistics();
   text.Add("quorum_reads", of_node.reads);
   text.Add("quorum_writes", of_node.writes);
@@ -393,6 +405,7 @@ void AddNode(InfoText& text, const Member& self, ClusterCalls& calls) {
   text.Add("block_records", calls.coordinator().holds().records());
   text.Add("relayed_commands", counts.relayed);
   text.Add("sloppy_without_majority", counts.sloppy_without_majority);
+  text.Add("writes_without_majority", counts.writes_without_majority);
   text.Add("sloppy_by_wish", counts.sloppy_by_wish);
   text.Add("sloppy_in_upgrade", counts.sloppy_in_upgrade);
   text.Add("sloppy_behind_region", counts.sloppy_behind_region);
@@ -520,6 +533,7 @@ void AddDynamo(InfoContext& info) {
   text.Add("dyn_contexts_refused", statistics.dyn_contexts_refused);
   if (!info.parts.member.has_peers()) return;
   text.Add("options_that_differ", info.parts.oversight.agreement.Differences().size());
+  AddHealth(text, info.parts.member, info.now);
   AddNode(text, info.parts.member, *info.parts.cluster_calls);
 }
 

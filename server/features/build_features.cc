@@ -34,7 +34,7 @@ class AllFeatures final : public Features {
       : agreement_(core.config, core.member, core.space),
         option_changes_(core.config, core.replica, core.member, core.access, core.tls, core.space,
                         agreement_),
-        shared_options_(core.config, core.member, option_changes_),
+        shared_options_(core.config, core.replica.engine(), core.member, option_changes_, now),
         key_news_(core.config, core.member, core.clients, core.subscribers, core.replica.feed()),
         sentinel_(core.config, core.member, core.clients),
         tags_(NewTagWork(core)),
@@ -47,16 +47,18 @@ class AllFeatures final : public Features {
         backups_({core.config, core.member, core.replica, moments_, jobs_, core.clients,
                   core.blocks, core.access, transfers_, core.options.has_helper_threads},
                  core.options.seed, now),
-        oversight_{.agreement = agreement_,
-                   .sentinel = sentinel_,
-                   .pulse = {core.config, core.replica, core.telemetry, core.member},
-                   .reports = {core.config, core.telemetry, core.member, core.clients,
-                               option_changes_, shared_options_},
-                   .readiness = {core.member, core.lifecycle, core.upkeep, now},
-                   .move_waits = {core.member, core.clients},
-                   .members = MemberWatch(core.member),
-                   .log = ClusterLog(core.member),
-                   .proposals = tags_ == nullptr ? nullptr : &tags_->proposals()} {}
+        oversight_{
+            .agreement = agreement_,
+            .sentinel = sentinel_,
+            .drain = transfers_.drain,
+            .pulse = {core.config, core.replica, core.telemetry, core.member, core.cluster_calls},
+            .reports = {core.config, core.telemetry, core.member, core.clients, option_changes_,
+                        shared_options_},
+            .readiness = {core.member, core.access, core.lifecycle, core.upkeep, now},
+            .move_waits = {core.member, core.clients},
+            .members = MemberWatch(core.member),
+            .log = ClusterLog(core.member),
+            .proposals = tags_ == nullptr ? nullptr : &tags_->proposals()} {}
 
   void Join(const CoreParts& core, TurnParts& turn) {
     if (core.member.has_peers()) turn.Add(agreement_, option_changes_, shared_options_);
@@ -70,7 +72,7 @@ class AllFeatures final : public Features {
       turn.Claim<cluster::AskBatch, cluster::TellBatch, cluster::ProposeRules>(*tags_);
     }
 
-    turn.Add(moments_, jobs_, transfers_, transfers_.replicas, saves_, backups_);
+    turn.Add(moments_, jobs_, transfers_, transfers_.replicas, transfers_.drain, saves_, backups_);
     if (!core.config.backup.empty()) turn.Add(backups_.flushes);
     turn.Claim<cluster::MomentTalk>(moments_);
     turn.Claim<cluster::KeysChanged>(transfers_.replicas);

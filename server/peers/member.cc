@@ -115,6 +115,13 @@ bool Member::is_formed() const {
   return membership_driver_ == nullptr || membership_driver_->formed();
 }
 
+cluster::ServiceHealth Member::HealthAt(Now now) const {
+  cluster::ServiceHealth health = node().HealthAt(levels_, now.monotonic_us);
+  if (!is_formed() || keeps_out())
+    health.unreadable = health.unwritable = health.undecidable = cluster::kPartitions;
+  return health;
+}
+
 size_t Member::CountAnswering() const {
   return static_cast<size_t>(std::ranges::count_if(node().ring().near(), [&](cluster::NodeId each) {
     return each == node().self() || node().peers().health().Answers(each);
@@ -185,6 +192,12 @@ bool Member::AddsUp(const Session& session) const {
   return CameInAt(config_.cluster_client_port, session.endpoint);
 }
 
+bool Member::IsVoter(cluster::NodeId id) const {
+  if (membership_driver_ == nullptr) return false;
+  const cluster::AgreedTopology& agreed = membership_driver_->membership().agreed();
+  return agreed.has_stored() && std::ranges::contains(agreed.stored().record.voters, id);
+}
+
 ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) const {
   const ClusterOptions& options = node_driver_->options();
   const bool is_self = id == options.self;
@@ -192,6 +205,7 @@ ClusterMap::Node Member::NodeFor(cluster::NodeId id, const Session& session) con
                         .address = {},
                         .is_self = is_self,
                         .healthy = is_self || node_driver_->node().peers().IsHealthy(id),
+                        .is_voter = IsVoter(id),
                         .slots = {}};
   const auto told = client_addresses_.find(id);
   if (is_self) node.address = options.client_address;

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "cluster/base/node_id.h"
+#include "cluster/base/service_health.h"
 #include "cluster/members/twin.h"
 #include "cluster/replica/replica.h"
 #include "cluster/wire/message.h"
@@ -74,6 +75,8 @@ class Member {
   bool is_formed() const;
   // Whether clients take this node for one of a Redis Cluster.
   bool shows_cluster() const { return has_peers() && !config_.cluster_as_standalone; }
+  // All that a node with peers says of its health comes from this.
+  cluster::ServiceHealth HealthAt(Now now) const;
   size_t CountAnswering() const;  // the members in this region, this node too; needs has_peers()
   // True if another process runs with this node's id, for example from a copied data directory, and
   // this process therefore stays out of the cluster.
@@ -134,6 +137,7 @@ class Member {
 
  private:
   void FollowLevels();
+  bool IsVoter(cluster::NodeId id) const;
   bool HasStaged() const;
   bool AllAreLinked() const;
   void AwaitPeers(Now now);

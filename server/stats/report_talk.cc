@@ -42,6 +42,15 @@ auto TalkFields(SentinelPort& it) {
 auto TalkFields(Troubles& it) {
   return std::tie(it.faults, it.hints, it.lags);
 }
+auto TalkFields(Outlook& it) {
+  return std::tie(it.writes_without_majority, it.full_in_seconds);
+}
+auto TalkFields(AskDrained& it) {
+  return std::tie(it.round);
+}
+auto TalkFields(TellDrained& it) {
+  return std::tie(it.round);
+}
 
 std::string EncodeTalk(Talk talk) {
   std::string bytes;
@@ -52,8 +61,8 @@ std::string EncodeTalk(Talk talk) {
 }
 
 std::optional<Talk> DecodeTalk(std::string_view bytes) {
-  const Talk empty[] = {Sample{}, ToldOptions{}, NothingOwed{}, ReportRequest{},
-                        Report{}, Troubles{},    SentinelPort{}};
+  const Talk empty[] = {Sample{},   ToldOptions{},  NothingOwed{}, ReportRequest{}, Report{},
+                        Troubles{}, SentinelPort{}, Outlook{},     AskDrained{},    TellDrained{}};
   static_assert(sizeof(empty) / sizeof(Talk) == std::variant_size_v<Talk>);
   cluster::ByteReader in(bytes);
   const uint8_t index = in.U8();

@@ -89,8 +89,26 @@ struct SentinelPort {
   bool operator==(const SentinelPort&) const = default;
 };
 
-using Talk =
-    std::variant<Sample, ToldOptions, NothingOwed, ReportRequest, Report, Troubles, SentinelPort>;
+// What may go wrong at a node. It comes with a sample, unless there is nothing.
+struct Outlook {
+  uint64_t writes_without_majority = 0;  // since the last sample
+  uint64_t full_in_seconds = 0;          // 0 if its room does not shrink
+  bool operator==(const Outlook&) const = default;
+};
+
+// The question whether the sender's region has all writes that the receiver has begun, and the
+// answer, which comes once that is so (transfer/region_drain.h).
+struct AskDrained {
+  uint64_t round = 0;
+  bool operator==(const AskDrained&) const = default;
+};
+struct TellDrained {
+  uint64_t round = 0;
+  bool operator==(const TellDrained&) const = default;
+};
+
+using Talk = std::variant<Sample, ToldOptions, NothingOwed, ReportRequest, Report, Troubles,
+                          SentinelPort, Outlook, AskDrained, TellDrained>;
 
 std::string EncodeTalk(Talk talk);
 // Returns nullopt if the bytes are ill-formed, or a message of a later release.

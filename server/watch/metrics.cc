@@ -48,6 +48,9 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"memory_max_bytes", "maxmemory", "The limit of memory; 0 is none."},
     {"storage_used_bytes", "bytes_in_use", "The log and the pages in use."},
     {"storage_max_bytes", "maxstorage", "The limit of storage; 0 is none."},
+    {"storage_full_in_seconds", "storage_full_in_seconds",
+     "When the disk or maxstorage is full, at the last hour's rate. Absent if the room does not "
+     "shrink."},
     {"storage_file_bytes", "bytes_on_disk", "The size of the files."},
     {"log_bytes", "log_bytes", "What a start would replay."},
     {"log_damaged_bytes", "log_damaged_bytes", "Damage that the start found in the log."},
@@ -61,7 +64,14 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"evicted_keys_total", "evicted_keys", "Keys that were deleted to make room."},
     {"conflicts_total", "conflicts_noted", "Siblings that plain commands hid or replaced."},
     {"min_copies", "min_copies", "Complete copies of the partition with the fewest."},
-    {"partitions_without_owner", "partitions_without_owner", "Partitions that cannot be read."},
+    {"partitions_without_owner", "partitions_without_owner",
+     "Partitions of which no owner that answers has a complete copy."},
+    {"partitions_unreadable", "partitions_unreadable", "Partitions that this node cannot read."},
+    {"partitions_unwritable", "partitions_unwritable", "Partitions that this node cannot write."},
+    {"partitions_undecidable", "partitions_undecidable",
+     "Partitions whose locks, pops and scripts are refused at this node."},
+    {"partitions_without_spare", "partitions_without_spare",
+     "Partitions that have lost an owner, and become undecidable with the next."},
     {"moving_partitions", "moving_partitions", "Partitions on their way to other owners."},
     {"rebuilding_partitions", "rebuilding_partitions",
      "Partitions of this node that are being filled."},
@@ -72,6 +82,8 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"decisions_total", "decisions", "Conditional writes, pops and scripts decided here."},
     {"sloppy_without_majority_total", "sloppy_without_majority",
      "Commands that went on without a majority."},
+    {"writes_without_majority_total", "writes_without_majority",
+     "Writes that went on without a majority."},
     {"sloppy_by_wish_total", "sloppy_by_wish", "Commands whose clients asked for no majority."},
     {"sloppy_in_upgrade_total", "sloppy_in_upgrade",
      "Commands that were not exact, as a member runs release 0.4."},
@@ -166,10 +178,9 @@ void AddCommandMetrics(const Statistics& statistics, MetricsWriter& out) {
     out.Add(statistics.siblings_shown[i++], MetricLabel("siblings", versions));
 }
 
-void AddClusterMetrics(const Parts& parts, MetricsWriter& out) {
-  const bool serves = parts.member.is_formed() && !parts.member.keeps_out() &&
-                      parts.member.node().CountCopies(parts.member.default_levels()).can_serve;
-  out.Begin("cluster_ok", "1 if this node can serve every key.").Add(serves ? 1 : 0);
+void AddClusterMetrics(const Parts& parts, const InfoFields& fields, MetricsWriter& out) {
+  out.Begin("cluster_ok", "1 if this node can read and write every key.")
+      .Add(fields.at("cluster_state") == "ok" ? 1 : 0);
   out.Begin("wanted_copies", "Owners of a partition.").Add(parts.member.node().ring().copies());
   out.Begin("clock_ahead_seconds", "This clock, less the members' median.")
       .Add(InSeconds(parts.member.node_driver().clock_watch().ahead_ms() * 1000));
@@ -233,7 +244,7 @@ std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
   for (const Progress* const each : work.UnderWay())
     out.Add(each->share(), MetricLabel("work", each->what()));
   AddCommandMetrics(parts.telemetry.statistics(), out);
-  if (parts.member.has_peers()) AddClusterMetrics(parts, out);
+  if (parts.member.has_peers()) AddClusterMetrics(parts, fields, out);
   AddRegionMetrics(parts.member, now, out);
   return out.Take();
 }

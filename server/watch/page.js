@@ -27,8 +27,7 @@ function showVerdict(level, text) {
 // Returns what is wrong between this node and other regions, or "".
 function troubleOfRegions({ regions, info }) {
   const cutOff = regions.find((region) => region.up === 0);
-  const isHome = cutOff?.name === info.home_region;
-  if (cutOff) return `The region ${cutOff.name} cannot be reached. ${isHome ? "It is the home, so locks, pops and scripts fail here. " : ""}`;
+  if (cutOff) return `The region ${cutOff.name} cannot be reached. ${cutOff.name === info.home_region ? "It is the home. " : ""}`;
   const behind = regions.find((region) => region.lag > 10);
   return behind ? `The region ${behind.name} is ${seconds(behind.lag)} behind. ` : "";
 }
@@ -41,21 +40,33 @@ function troubleOfCommands(faults, now) {
   return [failed >= 0.2 * sum(latest, "commands"), failed > 0 ? `${several(failed, "command has", "commands have")} failed with ${names} in the last seconds. ` : ""];
 }
 
-function verdictOf({ trouble, members, copies, info, regions, of_all: { faults } }) {
+// Returns a sentence on the disk that is full first, if that is within a day, or "".
+function troubleOfRoom(outlooks) {
+  const [first] = outlooks.filter(({ full_in_seconds: left }) => left > 0 && left < 24 * 3600)
+    .sort((a, b) => a.full_in_seconds - b.full_in_seconds);
+  return first ? `At this rate the disk of ${nameOf(first.node)} is full in ${scaled(first.full_in_seconds, 60, ["s", "min", "h"])}. ` : "";
+}
+
+function verdictOf({ trouble, members, copies, info, regions, outlooks, of_all: { faults } }) {
   const down = members.filter((member) => !member.up && member.change !== "gone").length;
   const areDown = down > 0 ? `${several(down, "node is", "nodes are")} down. ` : "";
-  if (trouble) return ["outage", areDown + trouble];
+  const ofRegions = troubleOfRegions({ regions, info });
+  const sloppy = sum(outlooks, "writes_without_majority");
+  const wentOn = sloppy > 0 ? ` ${several(sloppy, "write has", "writes have")} gone on without a majority in the last seconds.` : "";
+  if (trouble) return ["outage", (ofRegions || areDown) + trouble + wentOn];
   if (info.loading === "1") return ["bad", "The node imports a file, and serves no keys yet."];
   if (info.partitions_without_owner > 0)
     return ["outage", `${areDown}The keys of ${several(info.partitions_without_owner, "partition")} cannot be read.`];
-  const least = members.length > 0 ? `Every key is served, and has at least ${several(info.min_copies, "copy", "copies")}.` : "";
-  const ofRegions = troubleOfRegions({ regions, info });
+  const noSpare = info.partitions_without_spare > 0 ? " One more failure stops locks." : "";
+  const least = members.length > 0
+    ? `Every key is served, and has at least ${several(info.min_copies, "copy", "copies")}.${noSpare}${wentOn}` : "";
   const [areMany, haveFailed] = troubleOfCommands(faults, nowOf({ info }));
   if (haveFailed) return [areMany ? "outage" : "bad", (ofRegions || areDown) + haveFailed];
   if (ofRegions) return ["bad", ofRegions + least];
   if (down > 0) return ["bad", areDown + least];
   if (info.storage_full === "1" && info.maxmemory_policy === "noeviction")
     return ["outage", "This node has reached maxstorage, and refuses writes."];
+  if (troubleOfRoom(outlooks)) return ["bad", troubleOfRoom(outlooks) + least];
   if (info.rdb_last_bgsave_status !== "ok") return ["bad", "The last flush or backup has failed. The log says why."];
   if (info.backup_error) return ["bad", `The backups fail: ${info.backup_error}.`];
   if (info.backup_age_seconds > 60) return ["bad", "The backups are more than a minute behind."];
@@ -64,6 +75,7 @@ function verdictOf({ trouble, members, copies, info, regions, of_all: { faults }
   if (members.length === 0) return ["good", "The node serves, without a cluster."];
   const isGrowing = info.moving_partitions > 0 && members.every((member) => member.up);
   if (info.min_copies < copies && !isGrowing) return ["bad", `Copies are being filled. ${least}`];
+  if (wentOn) return ["bad", least];
   if (info.options_that_differ > 0) return ["bad", `The nodes differ in ${several(info.options_that_differ, "option")}. ${least}`];
   return ["good", `${several(members.filter((member) => member.up).length, "node is", "nodes are")} up. ${least}`];
 }
@@ -303,6 +315,7 @@ function showNode({ info, conflicts }) {
     ["Partitions being compared", info.comparisons_under_way],
     ["Repairs by comparisons", info.records_changed],
     ["Repairs by reads", info.read_repairs],
+    ["Writes without a majority", info.writes_without_majority],
     ["Hints delivered", info.hints_delivered],
     ["Reads that found siblings", Number(info.siblings_shown_2) + Number(info.siblings_shown_3_or_more)],
   ].filter(([, value]) => value !== undefined)

@@ -1,8 +1,12 @@
 #include "server/watch/status.h"
 
+#include <algorithm>
 #include <functional>
 #include <vector>
 
+#include <fmt/format.h>
+
+#include "cluster/base/node_name.h"
 #include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
 #include "server/core/upkeep.h"
@@ -56,6 +60,12 @@ boost::json::value JsonOfTroubles(const Troubles& troubles) {
                     {"lags", JsonList(troubles.lags, JsonOfCount)}};
 }
 
+boost::json::value JsonOfOutlook(const std::pair<cluster::NodeId, Outlook>& of_node) {
+  return JsonObject{{"node", JsonText(cluster::Text(of_node.first))},
+                    {"writes_without_majority", of_node.second.writes_without_majority},
+                    {"full_in_seconds", of_node.second.full_in_seconds}};
+}
+
 boost::json::value JsonOfWork(const Progress* work) {
   return JsonObject{{"line", JsonText(work->Line())}, {"share", work->share()}};
 }
@@ -84,14 +94,18 @@ std::vector<uint64_t> LatencyCounts(const Statistics& statistics) {
   return counts;
 }
 
-std::string WhyNotServing(const Parts& parts) {
+std::string WhyNotServing(const Parts& parts, Now now) {
   if (!parts.member.is_formed()) return parts.member.driver()->WhyUnformed();
   if (parts.member.keeps_out()) return "Another process is this node already.";
   if (!parts.upkeep.commit_error().empty())
     return "The data directory has failed: " + parts.upkeep.commit_error();
-  const bool can_serve = !parts.member.has_peers() ||
-                         parts.member.node().CountCopies(parts.member.default_levels()).can_serve;
-  return can_serve ? "" : "Too few nodes answer to serve every key.";
+  if (!parts.member.has_peers()) return "";
+  const cluster::ServiceHealth health = parts.member.HealthAt(now);
+  if (!health.can_serve()) return "Too few nodes answer to serve every key.";
+  if (health.undecidable == 0) return "";
+  const size_t percent = std::max<size_t>(
+      (100 * health.undecidable + cluster::kPartitions / 2) / cluster::kPartitions, 1);
+  return fmt::format("Locks, pops and scripts are refused for {} % of the keys.", percent);
 }
 
 std::string WhyNotMoving(const Parts& parts, bool with_keys) {
@@ -120,13 +134,14 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
       {"info", JsonList(FieldsOfInfo(info), json_of_field)},
       {"members", JsonList(FactsOfMembers(parts), JsonOfMember)},
       {"copies", !parts.member.has_peers() ? 1 : parts.member.node().ring().copies()},
-      {"trouble", JsonText(WhyNotServing(parts))},
+      {"trouble", JsonText(WhyNotServing(parts, now))},
       {"plan", JsonText(WhyNotMoving(parts, with_keys))},
       {"work", JsonList(work.UnderWay(), JsonOfWork)},
       {"conflicts", with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : nullptr},
       {"latency", JsonList(LatencyCounts(parts.telemetry.statistics()), std::identity())},
       {"regions", JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion)},
-      {"of_all", JsonOfTroubles(parts.oversight.pulse.TroublesOfAll(now))}});
+      {"of_all", JsonOfTroubles(parts.oversight.pulse.TroublesOfAll(now))},
+      {"outlooks", JsonList(parts.oversight.pulse.OutlooksOfAll(now), JsonOfOutlook)}});
 }
 
 }  // namespace cartwheel::server

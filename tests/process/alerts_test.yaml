@@ -32,3 +32,15 @@ tests:
       - {series: 'cartwheel_backup_failing{instance="c"}', values: 1x10}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="CartwheelBackupFails", alertstate="firing"})', eval_time: 8m, exp_samples: [{value: 2}]}
+  - name: refused locks are critical, and a lost spare and a shrinking disk warn
+    interval: 1m
+    input_series:
+      - {series: 'cartwheel_cluster_ok{instance="a"}', values: 1x20}
+      - {series: 'cartwheel_partitions_undecidable{instance="a"}', values: 307x20}
+      - {series: 'cartwheel_partitions_without_spare{instance="a"}', values: 614x20}
+      - {series: 'cartwheel_storage_full_in_seconds{instance="a"}', values: 80000x20}
+      - {series: 'cartwheel_storage_full_in_seconds{instance="b"}', values: 200000x20}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="CartwheelLocksFail", alertstate="firing"})', eval_time: 2m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="CartwheelOneFailureStopsLocks", alertstate="firing"})', eval_time: 6m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="CartwheelDiskFullInADay", alertstate="firing"})', eval_time: 18m, exp_samples: [{value: 1}]}

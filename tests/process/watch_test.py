@@ -86,6 +86,20 @@ class Watch(unittest.TestCase):
     def setUp(self):
         self.lab = self.enterContext(Lab())
 
+    def test_two_of_five_nodes_are_down(self):
+        nodes = self.lab.cluster(5, each=lambda i: ["--metrics-port", free_port()])
+        prometheus, page = Prometheus(self.lab, nodes), Page(self.lab, f"http://{address_of(nodes[0])}/")
+        page.shows("#verdict", "5 nodes are up")
+        page.shoot("five-healthy")
+        nodes[4].kill()
+        page.shows("#verdict", "1 node is down.*One more failure stops locks")
+        nodes[3].kill()
+        self.lab.spawn(["redis-benchmark", "-p", nodes[0].port, "-c", 1, "-t", "set", "-r", 1000, "-l"], "/dev/null")
+        page.shows("#verdict", r"2 nodes are down.*refused for \d+ % of the keys.*writes have gone on without a majority")
+        page.shoot("five-two-down")
+        until(lambda: "CartwheelLocksFail" in prometheus.firing(), 90)
+        self.assertNotIn("CartwheelCannotServe", prometheus.firing())
+
     def test_a_death_a_return_and_a_new_node(self):
         nodes = self.lab.cluster(3, each=lambda i: ["--metrics-port", free_port(), "--cluster-zone", ["east", "west", "north"][i]])
         prometheus, page = Prometheus(self.lab, nodes), Page(self.lab, f"http://{address_of(nodes[0])}/")

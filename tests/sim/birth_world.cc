@@ -368,8 +368,8 @@ class BirthWorld {
   bool IsWhole() const {
     return AreAllMembers() && All([this](size_t at) {
              const cluster::Node& node = places_[at].server->parts().member.node();
-             return node.CountCopies(places_[at].server->parts().member.default_levels()).least ==
-                        kNodes &&
+             return node.HealthAt(places_[at].server->parts().member.default_levels(), 0)
+                            .least_copies == kNodes &&
                     places_[at].server->parts().replica.hints().waiting().empty();
            });
   }

@@ -31,6 +31,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot serve every key."
           description: Too few nodes answer. CLUSTER RING shows which are lost.
+      - alert: CartwheelLocksFail
+        expr: cartwheel_partitions_undecidable > 0 and cartwheel_cluster_ok == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses locks, pops and scripts for {{ $value }} of 1024 partitions."
+          description: Most owners of these keys are lost, or their disks are full. CLUSTER RING shows which are lost.
+      - alert: CartwheelOneFailureStopsLocks
+        expr: max by (job) (cartwheel_partitions_without_spare) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "One more failure stops locks, pops and scripts for {{ $value }} of 1024 partitions."
+          description: Bring the lost node back, or replace it. Restart no other node until then.
+      - alert: CartwheelDiskFullInADay
+        expr: cartwheel_storage_full_in_seconds < 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "At this rate {{ $labels.instance }} has no room left in {{ $value | humanizeDuration }}."
+          description: Delete keys, add nodes, or give it a larger disk or maxstorage.
       - alert: CartwheelTooFewCopies
         expr: cartwheel_min_copies < cartwheel_wanted_copies
         for: 15m

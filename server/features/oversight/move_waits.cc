@@ -15,7 +15,7 @@ void MoveWaits::Begin(Session& session, int64_t until_us, Now now) {
 
 void MoveWaits::Inspect(Now now) {
   if (waits_.empty()) return;
-  const Obstacle obstacle = FindObstacle();
+  const Obstacle obstacle = FindObstacle(now);
   for (Wait& wait : waits_) {
     if (obstacle.text.empty() || obstacle.lasts) {
       wait.caller.Answer(clients_, obstacle.text, now);
@@ -26,7 +26,7 @@ void MoveWaits::Inspect(Now now) {
   std::erase_if(waits_, [this](const Wait& wait) { return wait.caller.Find(clients_) == nullptr; });
 }
 
-MoveWaits::Obstacle MoveWaits::FindObstacle() const {
+MoveWaits::Obstacle MoveWaits::FindObstacle(Now now) const {
   if (member_.driver() != nullptr) {
     const cluster::Membership& membership = member_.driver()->membership();
     if (membership.agreed().is_taken_out()) return {};  // that ends the CLUSTER LEAVE of this node
@@ -43,7 +43,7 @@ MoveWaits::Obstacle MoveWaits::FindObstacle() const {
     if (membership.moves().is_moving())
       return {fmt::format("{} partitions are on their way now", topology.moves.size())};
   }
-  const size_t least = member_.node().CountCopies(member_.default_levels()).least;
+  const size_t least = member_.HealthAt(now).least_copies;
   const size_t wanted = member_.node().ring().copies();
   if (least >= wanted) return {};
   return {fmt::format("some keys have {} of {} copies on nodes that answer", least, wanted)};

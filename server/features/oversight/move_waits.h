@@ -30,7 +30,7 @@ class MoveWaits final : public TurnPart {
     bool lasts = false;  // until an operator acts
   };
 
-  Obstacle FindObstacle() const;
+  Obstacle FindObstacle(Now now) const;
 
   const Member& member_;
   Clients& clients_;

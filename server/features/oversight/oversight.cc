@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "server/features/sentinel/sentinel.h"
+#include "server/features/transfer/region_drain.h"
 
 namespace cartwheel::server {
 
@@ -16,6 +17,12 @@ void Oversight::On(cluster::NodeId peer, const cluster::ReportTalk& message, Now
     pulse.On(peer, *sample, now);
   } else if (auto* const troubles = std::get_if<Troubles>(&talk)) {
     pulse.On(peer, std::move(*troubles));
+  } else if (const auto* const outlook = std::get_if<Outlook>(&talk)) {
+    pulse.On(peer, *outlook);
+  } else if (const auto* const asked = std::get_if<AskDrained>(&talk)) {
+    drain.On(peer, *asked, now);
+  } else if (const auto* const drained = std::get_if<TellDrained>(&talk)) {
+    drain.On(peer, *drained);
   } else if (const auto* const options = std::get_if<ToldOptions>(&talk)) {
     agreement.On(peer, *options);
   } else if (const auto* const request = std::get_if<ReportRequest>(&talk)) {

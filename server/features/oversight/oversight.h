@@ -11,12 +11,14 @@
 
 namespace cartwheel::server {
 
+class RegionDrain;
 class RuleProposals;
 class Sentinel;
 
 struct Oversight {
   OptionAgreement& agreement;
   Sentinel& sentinel;
+  RegionDrain& drain;
   Pulse pulse;
   Reports reports;
   Readiness readiness;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/base/node_name.h"
+#include "server/calls/cluster_calls.h"
 #include "server/peers/node_driver.h"
 #include "server/peers/region_facts.h"
 
@@ -14,19 +15,27 @@ void Pulse::Inspect(Now now) {
   if (now.monotonic_us - sampled_us_ < kPeriodUs) return;
   const Sample sample = TakeSample(now);
   On(member_.self(), sample, now);
-  const std::string talk = EncodeTalk(sample);
-  for (const auto& [peer, since_ms] : member_.links()) member_.Tell(peer, talk);
+  TellAll(sample);
   if (Troubles troubles = TakeTroubles(now); troubles != Troubles()) {
-    const std::string more = EncodeTalk(troubles);
-    for (const auto& [peer, since_ms] : member_.links()) member_.Tell(peer, more);
+    TellAll(troubles);
     On(member_.self(), std::move(troubles));
+  }
+  if (const Outlook outlook = TakeOutlook(now); outlook != Outlook()) {
+    TellAll(outlook);
+    On(member_.self(), outlook);
   }
   std::erase_if(history_, [now](const auto& node) {
     return node.second.back().unix_ms < now.unix_ms() - kKeptMs;
   });
 }
 
+void Pulse::TellAll(Talk talk) const {
+  const std::string bytes = EncodeTalk(std::move(talk));
+  for (const auto& [peer, since_ms] : member_.links()) member_.Tell(peer, bytes);
+}
+
 void Pulse::On(cluster::NodeId node, const Sample& sample, Now now) {
+  outlooks_.erase(node);
   troubles_.erase(node);
   std::deque<Point>& points = history_[node];
   if (std::ssize(points) >= kKeptMs * 1000 / kPeriodUs) points.pop_front();
@@ -44,15 +53,37 @@ Troubles Pulse::TroublesOfAll(Now now) const {
   };
   Troubles all;
   for (const auto& [node, troubles] : troubles_) {
-    const auto points = history_.find(node);
-    if (points == history_.end() ||
-        points->second.back().unix_ms < now.unix_ms() - 2 * kPeriodUs / 1000)
-      continue;
+    if (!IsRecent(node, now)) continue;
     add(all.faults, troubles.faults);
     add(all.hints, troubles.hints);
     add(all.lags, troubles.lags);
   }
   return all;
+}
+
+std::vector<std::pair<cluster::NodeId, Outlook>> Pulse::OutlooksOfAll(Now now) const {
+  std::vector<std::pair<cluster::NodeId, Outlook>> all(outlooks_.begin(), outlooks_.end());
+  std::erase_if(all, [&](const auto& each) { return !IsRecent(each.first, now); });
+  return all;
+}
+
+bool Pulse::IsRecent(cluster::NodeId node, Now now) const {
+  const auto points = history_.find(node);
+  return points != history_.end() &&
+         points->second.back().unix_ms >= now.unix_ms() - 2 * kPeriodUs / 1000;
+}
+
+Outlook Pulse::TakeOutlook(Now now) {
+  uint64_t room = replica_.engine().BytesLeftOnDisk();
+  if (const uint64_t limit = config_.max_storage();
+      limit > 0 && !config_.memory_only() && config_.eviction_policy == EvictionPolicy::kNoEviction)
+    room = std::min(room, limit - std::min(limit, replica_.engine().usage().bytes_in_use));
+  forecast_.Add(room, now.monotonic_us);
+  const uint64_t writes =
+      calls_ == nullptr ? 0 : calls_->coordinator().counts().writes_without_majority;
+  return {.writes_without_majority =
+              writes - std::min(writes, std::exchange(writes_without_majority_, writes)),
+          .full_in_seconds = forecast_.SecondsUntilFull().value_or(0)};
 }
 
 Troubles Pulse::TakeTroubles(Now now) {

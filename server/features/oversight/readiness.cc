@@ -8,9 +8,10 @@
 
 namespace cartwheel::server {
 
-Readiness::Readiness(const Member& member, const Lifecycle& lifecycle, const Upkeep& upkeep,
-                     Now now)
+Readiness::Readiness(const Member& member, const AccessControl& access, const Lifecycle& lifecycle,
+                     const Upkeep& upkeep, Now now)
     : member_(member),
+      access_(access),
       lifecycle_(lifecycle),
       upkeep_(upkeep),
       patient_until_us_(now.monotonic_us + kPatienceUs),
@@ -32,7 +33,8 @@ std::string_view Readiness::WhyNot() const {
   if (member_.keeps_out()) return "another process is this node";
   const cluster::Levels levels = member_.default_levels().Over(member_.node().ring().copies());
   if (member_.CountAnswering() < std::max(levels.r, levels.w)) return "too few nodes answer";
-  return why_behind_;
+  return access_.knows_users() ? why_behind_
+                               : "the node does not have the users of its cluster yet";
 }
 
 void Readiness::Inspect(Now now) {

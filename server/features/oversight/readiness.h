@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "server/core/upkeep.h"
+#include "server/invoke/access_control.h"
 #include "server/invoke/lifecycle.h"
 #include "server/invoke/turn_part.h"
 #include "server/peers/member.h"
@@ -23,7 +24,8 @@ class Readiness final : public TurnPart {
   static constexpr int64_t kPatienceUs = 60'000'000;
 
   // All arguments must outlive this object.
-  Readiness(const Member& member, const Lifecycle& lifecycle, const Upkeep& upkeep, Now now);
+  Readiness(const Member& member, const AccessControl& access, const Lifecycle& lifecycle,
+            const Upkeep& upkeep, Now now);
 
   // Returns "" if the node is ready. The reason names no address, since anybody may ask.
   std::string_view WhyNot() const;
@@ -37,6 +39,7 @@ class Readiness final : public TurnPart {
   std::string_view WhyBehind(Now now) const;
 
   const Member& member_;
+  const AccessControl& access_;
   const Lifecycle& lifecycle_;
   const Upkeep& upkeep_;
   const int64_t patient_until_us_;

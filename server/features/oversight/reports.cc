@@ -92,10 +92,7 @@ Report Reports::Answer(const ReportRequest& request, Now now) {
   OptionChanges::Result result;
   switch (request.kind) {
     case ReportRequest::kActivity: return OwnActivity(std::min(request.count, kMostEntries));
-    case ReportRequest::kGetOptions:
-      report.options = GetConfig(config_, words);
-      std::erase_if(report.options, [](const auto& it) { return IsSecretOption(it.first); });
-      break;
+    case ReportRequest::kGetOptions: report.options = GetConfig(config_, words); break;
     case ReportRequest::kSetOptions: result = changes_.Set(words, now); break;
     case ReportRequest::kRewriteOptions: result = changes_.Rewrite(); break;
     default: result = std::unexpected("runs an earlier release");

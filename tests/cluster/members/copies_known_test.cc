@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/members/partition_health.h"
+
 namespace cartwheel::cluster::copies_known_test {
 namespace {
 
@@ -18,44 +20,52 @@ class CopiesKnownTest : public ::testing::Test {
     }
     return members;
   }
-  CopiesCount Count(size_t nodes, const std::set<uint64_t>& down, const Levels& levels = {}) {
+  ServiceHealth Count(size_t nodes, const std::set<uint64_t>& down, const Levels& levels = {}) {
     const std::vector<Member> members = Members(nodes);
     const Ring ring(members, RotatedTable(members, 3));
-    return copies_.Count(
-        ring, [&](NodeId node) { return !down.contains(static_cast<uint64_t>(node)); }, levels);
+    const auto answers = [&](NodeId node) { return !down.contains(static_cast<uint64_t>(node)); };
+    const auto reaches_majority = [&](Partition partition) {
+      const auto owners = ring.OwnersOf(partition);
+      return 2 * std::ranges::count_if(owners, answers) > std::ssize(owners);
+    };
+    return HealthOf({ring, copies_, answers, reaches_majority}, levels);
   }
 
   CopiesKnown copies_{NodeId{1}};
 };
 
 TEST_F(CopiesKnownTest, CountsOwnersThatAnswer) {
-  EXPECT_EQ(Count(3, {}), (CopiesCount{.least = 3, .without_owner = 0, .can_serve = true}));
-  EXPECT_EQ(Count(3, {2}), (CopiesCount{.least = 2, .without_owner = 0, .can_serve = true}));
-  EXPECT_EQ(Count(1, {}), (CopiesCount{.least = 1, .without_owner = 0, .can_serve = true}));
+  EXPECT_EQ(Count(3, {}), ServiceHealth{.least_copies = 3});
+  EXPECT_EQ(Count(3, {2}), (ServiceHealth{.least_copies = 2, .without_spare = kPartitions}));
+  EXPECT_EQ(Count(1, {}), ServiceHealth{.least_copies = 1});
 }
 
 TEST_F(CopiesKnownTest, WithoutRAndWNodesNothingIsServed) {
-  EXPECT_EQ(Count(3, {2, 3}), (CopiesCount{.least = 1, .without_owner = 0, .can_serve = false}));
-  EXPECT_TRUE(Count(3, {2, 3}, {.r = 1, .w = 1}).can_serve);
+  EXPECT_EQ(Count(3, {2, 3}), (ServiceHealth{.least_copies = 1,
+                                             .unreadable = kPartitions,
+                                             .unwritable = kPartitions,
+                                             .undecidable = kPartitions}));
+  EXPECT_TRUE(Count(3, {2, 3}, {.r = 1, .w = 1}).can_serve());
 }
 
 // Of five nodes each is an owner of three fifths.
 TEST_F(CopiesKnownTest, NorWhereAllOwnersAreAway) {
-  const CopiesCount count = Count(5, {3, 4, 5});
-  EXPECT_EQ(count.least, 0U);
+  const ServiceHealth count = Count(5, {3, 4, 5});
+  EXPECT_EQ(count.least_copies, 0U);
   EXPECT_NEAR(static_cast<double>(count.without_owner), kPartitions / 5, 1);
-  EXPECT_FALSE(count.can_serve);
+  EXPECT_FALSE(count.can_serve());
 }
 
 TEST_F(CopiesKnownTest, AReplicaThatIsNotCompleteIsNoCopy) {
   copies_.On(NodeId{2}, RebuildingReplicas{.partitions = {7}});
-  EXPECT_EQ(Count(3, {}).least, 2U);
+  EXPECT_EQ(Count(3, {}).least_copies, 2U);
   EXPECT_TRUE(copies_.SetOwn({7}, 0));
-  EXPECT_EQ(Count(3, {}).least, 1U);
-  EXPECT_EQ(Count(3, {3}), (CopiesCount{.least = 0, .without_owner = 1, .can_serve = true}));
+  EXPECT_EQ(Count(3, {}).least_copies, 1U);
+  EXPECT_EQ(Count(3, {3}),
+            (ServiceHealth{.least_copies = 0, .without_owner = 1, .without_spare = kPartitions}));
   copies_.PeerUp(NodeId{2});
   copies_.SetOwn({}, kSecond);
-  EXPECT_EQ(Count(3, {}).least, 3U);
+  EXPECT_EQ(Count(3, {}).least_copies, 3U);
 }
 
 TEST_F(CopiesKnownTest, TellsWhatHasChanged) {
