@@ -50,7 +50,7 @@ clang-packages:
 
 ##@ Run and install
 run: run-packages server ## installs what is missing, builds, starts a node on 127.0.0.1:6379
-	@exec build/cartwheel-server $(ARGS)
+	@exec .ci/local-cluster alone $(ARGS)
 
 N ?= 3
 cluster: run-packages server ## a cluster of N nodes (3) on this machine, ports 7001 and on

@@ -12,7 +12,7 @@ RUN apt-get update -q && xargs apt-get install -y -q --no-install-recommends red
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log /tmp/runtime-packages \
   && groupadd --system --gid 999 cartwheel \
   && useradd --system --uid 999 --gid 999 --home-dir /data --shell /usr/sbin/nologin cartwheel \
-  && install -d -o cartwheel -g cartwheel -m 0700 /data /backups
+  && install -d -o cartwheel -g cartwheel -m 0700 /data /backups /secret
 COPY cartwheel-server /usr/local/bin/
 COPY cartwheel.conf /etc/cartwheel.conf
 COPY healthcheck /usr/local/bin/cartwheel-healthcheck

@@ -5,7 +5,7 @@
 # told the addresses that are good there. That is why a node listens inside on the very port that it has outside.
 #
 # What the environment, or a file .env beside this one, may say:
-#   CARTWHEEL_SECRET    what the nodes know each other by; say one if others reach their network
+#   CARTWHEEL_SECRET    what the nodes know each other by; unless it is said, they draw one and keep it in a volume
 #   CARTWHEEL_PASSWORD  of clients; none unless it is said
 #   CARTWHEEL_LISTEN    address of this machine on which the ports are published, 127.0.0.1 unless it is said. Without a
 #                       password, whoever reaches it reads and writes everything
@@ -35,6 +35,7 @@ services:
 
 volumes:
   backups:
+  secret:
   node1:
   node2:
   node3:

@@ -7,9 +7,10 @@ services:
     cpus: 2
     pids_limit: 200
     stop_grace_period: 30s
-    volumes: ["backups:/backups"]
-    # Under names of their own, so that the containers get no credentials that were meant for something else.
+    volumes: ["backups:/backups", "secret:/secret"]
     environment:
+      CARTWHEEL_SECRET: "${CARTWHEEL_SECRET:-}"
+      # Under names of their own, so that the containers get no credentials that were meant for something else.
       AWS_ACCESS_KEY_ID: "${CARTWHEEL_S3_KEY_ID:-}"
       AWS_SECRET_ACCESS_KEY: "${CARTWHEEL_S3_SECRET:-}"
       AWS_REGION: "${CARTWHEEL_S3_REGION:-}"
@@ -19,14 +20,23 @@ services:
     # its container is made anew. Whoever stands first in cluster-join makes the cluster when there is none, the others
     # ask until they are let in, in whatever order they start. A later node needs not stand there.
     entrypoint:
+      - sh
+      - -ec
+      # Unless a secret is given, the first node draws one. Of several at once, only one link succeeds.
+      - |
+        [ -z "$$CARTWHEEL_SECRET" ] || exec "$$@" --cluster-secret "$$CARTWHEEL_SECRET"
+        drawn=$$(mktemp -p /secret)
+        od -An -N32 -tx1 /dev/urandom | tr -d ' \n' > "$$drawn" && sync "$$drawn"
+        ln "$$drawn" /secret/cluster 2> /dev/null || true
+        rm "$$drawn"
+        exec "$$@" --cluster-secret-file /secret/cluster
+      - sh
       - cartwheel-server
       - /etc/cartwheel.conf
       - --cluster-join
       - node1:16379,node2:16379,node3:16379
       - --cluster-port
       - "16379"
-      - --cluster-secret
-      - "${CARTWHEEL_SECRET:-only containers of this network reach me}"
       - --cluster-auto-commit
       - "yes"
       # Owners compare what they hold every ten minutes: a node that dies keeps the write that it had told nobody of.

@@ -74,6 +74,8 @@ class Test:
         with open(os.path.join(HERE, "tools.Dockerfile"), "rb") as file:
             engine.docker("build", *os.environ.get("DOCKER_BUILD_ARGS", "").split(), "-t", TOOLS, "-",
                           stdin=file.read(), timeout=300)
+        if self.options.start_image:  # as docker/cluster does for nodes that run
+            os.environ["CARTWHEEL_SECRET"] = "with which the earlier image has started"
         self.nodes = Nodes(self.project, self.options.start_image or self.options.image, TOOLS)
         return "clients, iptables, tc, libfaketime"
 
