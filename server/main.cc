@@ -262,6 +262,7 @@ int RunNode(CommandLine command_line, const Supervisor::OnReady& on_ready) {
   const bool has_manager = is_service && HasManager(config.supervised);
   const auto cluster_config = ClusterConfigOf(config);
   if (!cluster_config) return Fail(cluster_config.error());
+  if (const auto why = WhyBusIsUnprotected(config, *cluster_config)) return Fail(*why);
   if (const auto line = WhyOpenToStrangers(config, *cluster_config)) LogWarning(*line);
   if (const std::string why = WhyNotRename(config.renamed_commands); !why.empty()) return Fail(why);
   auto users = ReadUsers(config);

@@ -130,6 +130,7 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster
     io_threads.Moves operating.Copies operating.AddressSpace operating.AsStandalone operating.HotKeys
+    operating.Closed operating.Agreement
     regions.Members regions.Clients census.Cases cost.Log local_nodes.Machines backup.Alone backup.Cluster
     backup.Bucket json.Documents)
   string(REPLACE . "_test.py;" arguments ${suite})

@@ -25,7 +25,10 @@ std::string_view WithoutChecksum(std::string_view key, std::string_view value) {
 }  // namespace
 
 ClusterUsers::ClusterUsers(storage::Engine& engine, cluster::NodeId self)
-    : engine_(engine), self_(self) {
+    : engine_(engine),
+      self_(self),
+      is_blank_(!engine.Get(storage::Keyspace::kMeta, kFiledKey)),
+      are_known_(!engine.Get(storage::Keyspace::kMeta, kFiledKey).value_or("").empty()) {
   records_.Load(engine_, kUserPrefix, [](const std::string& name, std::string_view value) {
     cluster::ByteReader in(WithoutChecksum(std::string(kUserPrefix) + name, value));
     if (auto record = UserRecord::Take(in)) return *std::move(record);
@@ -110,12 +113,24 @@ bool ClusterUsers::TakeFiles(const Users& users, int64_t now_ms) {
   return default_has_changed;
 }
 
+void ClusterUsers::Forget(const Users& in_files) {
+  for (const std::string& name : Names())
+    forgotten_keys_.push_back(std::string(kUserPrefix) + name);
+  records_ = {};
+  are_known_ = is_awaiting_stored_ = false;
+  for (const auto& [name, user] : in_files) {
+    if (name != kDefaultUser) records_.Merge({.name = name, .rules = user.Rules()});
+  }
+  NoteFiles(in_files);
+}
+
 void ClusterUsers::NoteFiles(const Users& users) {
   std::string bytes;
   for (const auto& [name, user] : users)
     UserRecord{.name = name, .rules = user.Rules()}.EncodeTo(bytes);
   unstored_filed_.reset();
-  if (engine_.Get(storage::Keyspace::kMeta, kFiledKey) != WithChecksum(kFiledKey, bytes))
+  if (!are_known_ ||
+      engine_.Get(storage::Keyspace::kMeta, kFiledKey) != WithChecksum(kFiledKey, bytes))
     unstored_filed_ = std::move(bytes);
 }
 
@@ -124,7 +139,10 @@ void ClusterUsers::Stage() {
   const auto put = [this](std::string_view key, const std::string& bytes) {
     engine_.PutRemains(storage::Keyspace::kMeta, key, WithChecksum(key, bytes));
   };
-  if (unstored_filed_) put(kFiledKey, *unstored_filed_);
+  for (const std::string& key : forgotten_keys_) engine_.Delete(storage::Keyspace::kMeta, key);
+  if (!are_known_ && !is_awaiting_stored_)
+    engine_.PutRemains(storage::Keyspace::kMeta, kFiledKey, "");
+  if (unstored_filed_ && are_known_) put(kFiledKey, *unstored_filed_);
   records_.Stage(kUserPrefix, [&](const std::string& key, const UserRecord& record) {
     put(key, Encode({record.name}));
   });
@@ -132,7 +150,9 @@ void ClusterUsers::Stage() {
 
 void ClusterUsers::Committed() {
   records_.MarkStored();
-  unstored_filed_.reset();
+  forgotten_keys_.clear();
+  is_awaiting_stored_ = !are_known_;
+  if (are_known_) unstored_filed_.reset();
 }
 
 }  // namespace cartwheel::server

@@ -3,7 +3,8 @@
 // user that was deleted.
 //
 //   "user:" name    a UserRecord, u32 checksum seeded with the key
-//   "filed users"   one UserRecord for each user in the files, and the same checksum
+//   "filed users"   one UserRecord for each user in the files, and the same checksum. It is empty
+//   until the member *knows* the cluster's users.
 #pragma once
 
 #include <optional>
@@ -38,6 +39,14 @@ class ClusterUsers {
   bool TakeFiles(const Users& users, int64_t now_ms);
   void NoteFiles(const Users& users);
 
+  // False at a member that is new or has lost its disk, until NoteKnown.
+  bool are_known() const { return are_known_; }
+  // Whether the store had no word on that at the start. The first release stored none.
+  bool is_blank() const { return is_blank_; }
+  void NoteKnown() { are_known_ = true; }
+  // Makes this member a new one, whose files have these users.
+  void Forget(const Users& in_files);
+
   // Changes hold at once, and are stored with the next commit that succeeds.
   void Stage();
   void Committed();
@@ -49,6 +58,10 @@ class ClusterUsers {
   cluster::NodeId self_;
   ReplicatedRegister<UserRecord> records_;
   std::optional<std::string> unstored_filed_;
+  const bool is_blank_;
+  bool are_known_;
+  bool is_awaiting_stored_ = false;
+  std::vector<std::string> forgotten_keys_;  // that are still stored
 };
 
 }  // namespace cartwheel::server

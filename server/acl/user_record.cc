@@ -14,8 +14,11 @@ constexpr uint8_t kUserFormat = 1;
 void UserRecord::Change(std::vector<std::string> new_rules, cluster::NodeId self, int64_t now_ms) {
   rules = std::move(new_rules);
   if (rules.empty()) time_ms = 0;
-  uint64_t& time = rules.empty() ? deletions[self] : time_ms;
-  time = std::max(time + 1, static_cast<uint64_t>(now_ms));
+  const auto advance = [now_ms](uint64_t& time) {
+    time = std::max(time + 1, static_cast<uint64_t>(now_ms));
+  };
+  advance(rules.empty() ? deletions[self] : time_ms);
+  if (std::ranges::contains(rules, "off")) advance(deletions[cluster::kNoNode]);
 }
 
 void UserRecord::Merge(const UserRecord& other) {

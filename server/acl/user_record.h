@@ -1,6 +1,6 @@
 // What the members of a cluster know of one user. Merging is commutative, associative and
-// idempotent. A deletion wins over every change that did not know of it. Otherwise the later change
-// wins.
+// idempotent. A deletion wins over every change that did not know of it, and so does a change that
+// leaves the user off. Otherwise the later change wins.
 //
 //   u8 format, bytes name, varint number of deletions, of each: u64 node, u64 time; u64 time,
 //   varint number of rules, of each: bytes
@@ -20,7 +20,9 @@ namespace cartwheel::server {
 
 struct UserRecord {
   std::string name{};
-  std::map<cluster::NodeId, uint64_t> deletions{};  // the time of each node's last one
+  // The time of each node's last one. kNoNode has the time of the last change that has left the
+  // user off. All nodes share that entry, so two such changes at once do not delete the user.
+  std::map<cluster::NodeId, uint64_t> deletions{};
   // Unix milliseconds, about. 0: a new node found the user in its file.
   uint64_t time_ms = 0;
   std::vector<std::string> rules{};  // none: there is no such user

@@ -1,6 +1,7 @@
 #include "server/blocks/shared_functions.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "server/execute/library_format.h"
@@ -51,7 +52,8 @@ void SharedFunctions::Change(const std::string& library, std::optional<std::stri
                             .value = std::string(code.value_or(""))};
   register_.Put(changed);
   Store();
-  if (member_.has_peers()) member_.node().peers().outbox().SendToAll(MessageOfLibrary(changed));
+  for (const auto& [peer, since_ms] : member_.links())
+    member_.node().peers().Send(peer, MessageOfLibrary(changed));
 }
 
 // The changes go into the turn's batch at once, and are lost with it.
@@ -60,6 +62,7 @@ void SharedFunctions::Store() {
     engine_.Put(storage::Keyspace::kMeta, key, EncodeLibrary(changed));
   });
   register_.MarkStored();
+  has_staged_ = true;
   member_.NoteChange();
 }
 
@@ -98,9 +101,13 @@ void SharedFunctions::DeleteAll(Now now) {
   std::ignore = Restore({}, Policy::kFlush, now);
 }
 
-void SharedFunctions::On(cluster::NodeId /*from*/, const cluster::TellLibrary& told, Now /*now*/) {
+void SharedFunctions::On(cluster::NodeId from, const cluster::TellLibrary& told, Now /*now*/) {
   if (!register_.Merge(LibraryIn(told))) return;
+  told_.insert_or_assign(std::string(told.name), LibraryIn(told));
   Store();
+  for (const auto& [peer, since_ms] : member_.links()) {
+    if (peer != from) member_.node().peers().SendAnyway(peer, told);
+  }
   // While no library is left out, a change that clashes with no name changes no other library.
   if (!is_outdated_ && !has_left_out_ && !blocks_.paused()) {
     FunctionLibraries& functions = blocks_.MakeEngine().functions();
@@ -113,7 +120,7 @@ void SharedFunctions::On(cluster::NodeId /*from*/, const cluster::TellLibrary& t
 
 void SharedFunctions::PeerUp(cluster::NodeId peer, Now /*now*/) {
   for (const LatestValue* const each : EarliestFirst())
-    member_.node().peers().Send(peer, MessageOfLibrary(*each));
+    member_.node().peers().SendAnyway(peer, MessageOfLibrary(*each));
 }
 
 bool SharedFunctions::TellOf(std::string_view function, cluster::NodeId peer) {
@@ -132,10 +139,16 @@ void SharedFunctions::OnBlockEnded() {
 }
 
 void SharedFunctions::AfterCommit(const storage::Error* failure, Now /*now*/) {
-  if (failure == nullptr) return;
+  if (!std::exchange(has_staged_, false)) return;
+  if (failure == nullptr) return told_.clear();
   register_.Load(engine_, kLibraryPrefix, DecodeLibrary);
+  for (const auto& [name, library] : told_) register_.Merge(library);
   is_outdated_ = true;
   if (!blocks_.paused()) Build();
+}
+
+void SharedFunctions::Inspect(Now /*now*/) {
+  if (!told_.empty() && engine_.HasRoom()) Store();
 }
 
 std::string DumpOfFunctions(const BlockRunner& blocks) {

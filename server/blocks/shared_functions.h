@@ -1,11 +1,12 @@
 // Functions that clients have loaded: kept with the data, and the same at all nodes of a cluster.
 //
-// A library that one client changes is told to all linked nodes, and each node that comes to be
-// linked is told all. Should two nodes have given one function to two libraries at the same time,
-// the earlier library keeps it, everywhere.
+// A library that one client changes is told to all linked nodes, which pass the news on. Each node
+// that comes to be linked is told all. Should two nodes have given one function to two libraries at
+// the same time, the earlier library keeps it, everywhere.
 #pragma once
 
 #include <expected>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -45,8 +46,10 @@ class SharedFunctions final : public TurnPart {
 
   // Nothing can be loaded while a script is paused: what came meanwhile is loaded now.
   void OnBlockEnded();
-  // After a failed commit, the libraries are again those of the store.
+  // A failed commit takes back the changes of this node's clients. What other nodes have told holds
+  // all the same, and Inspect stores it once the disk has room.
   void AfterCommit(const storage::Error* failure, Now now) override;
+  void Inspect(Now now) override;
 
  private:
   std::vector<const LatestValue*> EarliestFirst() const;
@@ -58,6 +61,8 @@ class SharedFunctions final : public TurnPart {
   Member& member_;
   BlockRunner& blocks_;
   ReplicatedRegister<LatestValue> register_;  // the code of each library, deleted ones too
+  std::map<std::string, LatestValue> told_;   // by other nodes, and not committed yet
+  bool has_staged_ = false;                   // in this turn
   bool is_outdated_ = false;                  // the loaded libraries are not those of the register
   bool has_left_out_ = false;                 // Build could not load a library
 };

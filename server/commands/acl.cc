@@ -9,6 +9,7 @@
 #include "server/client/session.h"
 #include "server/config/config.h"
 #include "server/invoke/access_control.h"
+#include "server/invoke/remote_subscribers.h"
 #include "server/table/command_names.h"
 #include "server/table/handlers.h"
 #include "server/table/reply_fields.h"
@@ -39,7 +40,8 @@ void WriteSelector(resp::ReplyWriter& reply, const Selector& selector, bool with
 
 }  // namespace
 
-void AclSetUser(CommandContext& context, const Config& config, AccessControl& access) {
+void AclSetUser(CommandContext& context, const Config& config, AccessControl& access,
+                RemoteSubscribers& subscribers) {
   const std::string_view name = context.args[2];
   if (!IsOneWord(name))
     return context.reply.Error("ERR Usernames can't contain spaces or null characters");
@@ -48,16 +50,18 @@ void AclSetUser(CommandContext& context, const Config& config, AccessControl& ac
   const auto applied = user.Apply(context.args.subspan(3), all_channels);
   if (!applied) return context.reply.Error("ERR " + applied.error());
   access.Set(user, context.now);
+  subscribers.AwaitAllPeers(context.session, context.now);
   context.reply.Ok();
 }
 
 // A name that is unknown here is deleted too: the other side of a cut may have such a user.
-void AclDelUser(CommandContext& context, AccessControl& access) {
+void AclDelUser(CommandContext& context, AccessControl& access, RemoteSubscribers& subscribers) {
   const Args names = context.args.subspan(2);
   if (std::ranges::count(names, kDefaultUser) > 0)
     return context.reply.Error("ERR The 'default' user cannot be removed");
   const size_t before = access.users().size();
   for (const std::string_view name : names) access.Delete(std::string(name), context.now);
+  subscribers.AwaitAllPeers(context.session, context.now);
   context.reply.Integer(static_cast<int64_t>(before - access.users().size()));
 }
 
@@ -180,7 +184,8 @@ void AclShowLog(CommandContext& context, AccessControl& access) {
   }
 }
 
-void AclLoad(CommandContext& context, const Config& config, AccessControl& access) {
+void AclLoad(CommandContext& context, const Config& config, AccessControl& access,
+             RemoteSubscribers& subscribers) {
   if (config.aclfile.empty()) return context.reply.Error(kNoAclFile);
   auto users = ReadUsers(config);
   if (!users)
@@ -188,6 +193,7 @@ void AclLoad(CommandContext& context, const Config& config, AccessControl& acces
                                ". WARNING: ACL errors detected, no change to the previously active "
                                "ACL rules was performed");
   access.Load(*std::move(users), context.now);
+  subscribers.AwaitAllPeers(context.session, context.now);
   context.reply.Ok();
 }
 

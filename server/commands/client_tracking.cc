@@ -89,7 +89,8 @@ void ClientTracking(CommandContext& context, Clients& clients, RemoteSubscribers
   if (error.empty() && modes.is_on) error = WhyNotModes(session.tracking, modes, prefixes);
   if (error.empty() && modes.is_on) error = WhyNotPrefixes(session.tracking, prefixes);
   if (!error.empty()) return context.reply.Error(error);
-  if (modes.is_on) {
+  // The Sentinel port asks for no password, so it tells of no key.
+  if (modes.is_on && !session.is_of_sentinel) {
     if (modes.broadcasts && prefixes.empty()) prefixes.emplace_back();
     modes.prefixes = std::move(session.tracking.prefixes);
     session.tracking = std::move(modes);

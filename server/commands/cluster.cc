@@ -142,21 +142,24 @@ void ClusterInfo(CommandContext& context, const Member& member) {
   const MembershipDriver* const members = member.driver();
   const uint64_t epoch = members == nullptr ? 1 : members->membership().agreed().epoch();
   const bool formed = member.is_formed() && !member.keeps_out();
-  const cluster::CopiesCount copies = member.node().CountCopies(member.default_levels());
+  const cluster::ServiceHealth health = member.HealthAt(context.now);
   const size_t assigned = formed ? cluster::kSlotCount : 0;
   const size_t failed =
-      formed ? copies.without_owner * (cluster::kSlotCount / cluster::kPartitions) : 0;
+      formed ? health.without_owner * (cluster::kSlotCount / cluster::kPartitions) : 0;
   std::string text = fmt::format(
       "cluster_state:{}\r\ncluster_slots_assigned:{}\r\ncluster_slots_ok:{}\r\n"
       "cluster_slots_pfail:0\r\ncluster_slots_fail:{}\r\n",
-      formed && copies.can_serve ? "ok" : "fail", assigned, assigned - failed, failed);
+      health.can_serve() ? "ok" : "fail", assigned, assigned - failed, failed);
   text += fmt::format(
       "cluster_known_nodes:{0}\r\ncluster_size:{0}\r\ncluster_current_epoch:{1}\r\n"
       "cluster_my_epoch:{1}\r\ncluster_nodes_lost:{2}\r\n",
       map.nodes.size(), epoch, lost);
   text += fmt::format(
       "cluster_id:{:016x}\r\ncluster_min_copies:{}\r\ncluster_partitions_without_owner:{}\r\n",
-      member.options().cluster_id, copies.least, copies.without_owner);
+      member.options().cluster_id, health.least_copies, health.without_owner);
+  text +=
+      fmt::format("cluster_partitions_undecidable:{}\r\ncluster_partitions_without_spare:{}\r\n",
+                  health.undecidable, health.without_spare);
   const auto other =
       members == nullptr ? std::nullopt : members->membership().joiner().FindOtherCluster();
   if (other) {
@@ -167,7 +170,7 @@ void ClusterInfo(CommandContext& context, const Member& member) {
 }
 
 void ClusterSlots(CommandContext& context, const Config& config, const Member& member) {
-  if (!ShowsCluster(context, member)) return;
+  if (!InCluster(context, member)) return;
   const ClusterMap map = member.MapFor(context.session);
   if (SeesOnePrimary(context.session, config, member)) {
     const cluster::Node& self = member.node();
@@ -189,7 +192,7 @@ void ClusterSlots(CommandContext& context, const Config& config, const Member& m
 }
 
 void ClusterShards(CommandContext& context, const Member& member) {
-  if (!ShowsCluster(context, member)) return;
+  if (!InCluster(context, member)) return;
   const ClusterMap map = member.MapFor(context.session);
   const auto listed = static_cast<size_t>(std::ranges::count_if(map.nodes, &Node::listed));
   context.reply.Array(listed);
@@ -209,7 +212,7 @@ void ClusterShards(CommandContext& context, const Member& member) {
 }
 
 void ClusterNodes(CommandContext& context, const Member& member) {
-  if (!ShowsCluster(context, member)) return;
+  if (!InCluster(context, member)) return;
   std::string text;
   for (const Node& node : member.MapFor(context.session).nodes) text += LineOf(member, node);
   context.reply.Verbatim(text, "txt");

@@ -41,16 +41,14 @@ bool IsNamed(const Member& member, const ClusterMap::Node& node, std::string_vie
 }  // namespace
 
 bool InCluster(CommandContext& context, const Member& member) {
-  if (member.has_peers()) return true;
-  context.reply.Error("ERR This instance has cluster support disabled");
-  return false;
-}
-
-bool ShowsCluster(CommandContext& context, const Member& member) {
-  if (!InCluster(context, member)) return false;
-  if (member.shows_cluster()) return true;
+  if (!member.has_peers()) {
+    context.reply.Error("ERR This instance has cluster support disabled");
+    return false;
+  }
+  if (member.shows_cluster() || !context.command.HasTrait(kShowsCluster)) return true;
   context.reply.Error(
-      "ERR This instance has cluster support disabled by cluster-as-standalone; see CLUSTER RING");
+      "ERR This instance has cluster support disabled by cluster-as-standalone; see CLUSTER RING "
+      "and INFO dynamo");
   return false;
 }
 

@@ -11,10 +11,8 @@
 
 namespace cartwheel::server {
 
-// False after the error reply.
+// Returns false after the error reply, also if cluster-as-standalone hides the command.
 bool InCluster(CommandContext& context, const Member& member);
-// The same for the commands from which clients learn that this is a Redis Cluster.
-bool ShowsCluster(CommandContext& context, const Member& member);
 
 // A member's id as clients see it.
 std::string IdOf(const Member& member, cluster::NodeId node);

@@ -321,9 +321,16 @@ std::optional<std::string> WhyOpenToStrangers(const Config& config, const Cluste
     return std::nullopt;
   return fmt::format(
       "other machines can reach {}:{}, and cluster-secret is {}: a stranger could join and read "
-      "all keys. Give all nodes one secret from `redis-cli ACL GENPASS`",
+      "all keys. Give all nodes one secret from `openssl rand -hex 32`",
       cluster.bind, cluster.port,
       config.cluster_secret.empty() ? "not set" : "short enough to be guessed");
+}
+
+std::optional<std::string> WhyBusIsUnprotected(const Config& config, const ClusterConfig& cluster) {
+  if (!config.protected_mode || !config.cluster_secret.empty()) return std::nullopt;
+  return WhyOpenToStrangers(config, cluster).transform([](const std::string& why) {
+    return why + ", or on a network that you trust set 'protected-mode no'";
+  });
 }
 
 }  // namespace cartwheel::server

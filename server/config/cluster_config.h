@@ -103,5 +103,7 @@ cluster::Mac LinkKeyOf(std::string_view secret);
 
 // Returns a warning for the log, or nullopt if there is no reason for one.
 std::optional<std::string> WhyOpenToStrangers(const Config& config, const ClusterConfig& cluster);
+// Returns why protected-mode does not let the node run with these options, or nullopt.
+std::optional<std::string> WhyBusIsUnprotected(const Config& config, const ClusterConfig& cluster);
 
 }  // namespace cartwheel::server

@@ -149,9 +149,10 @@ std::expected<void, std::string> ApplyConfigText(std::string_view text, std::str
 }
 
 std::vector<std::pair<std::string, std::string>> GetConfig(
-    const Config& config, std::span<const std::string_view> patterns) {
+    const Config& config, std::span<const std::string_view> patterns, bool with_secrets) {
   std::vector<std::pair<std::string, std::string>> found;
   for (const Option& option : Options()) {
+    if (option.is_secret && !with_secrets) continue;
     for (const std::string_view pattern : patterns) {
       // As in Redis a plain name comes back the way the client wrote it.
       const bool named = NameHere(ToLower(pattern)) == option.name;

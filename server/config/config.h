@@ -293,9 +293,9 @@ std::expected<void, std::string> ApplyConfigText(std::string_view text, std::str
                                                  Config& config, std::vector<std::string>& ignored);
 
 // CONFIG GET: names and values in table order of every option that matches one of the glob
-// patterns, no option twice.
+// patterns, no option twice. Passwords and secrets are left out, unless `with_secrets`.
 std::vector<std::pair<std::string, std::string>> GetConfig(
-    const Config& config, std::span<const std::string_view> patterns);
+    const Config& config, std::span<const std::string_view> patterns, bool with_secrets = false);
 
 // CONFIG SET of name/value pairs: all or none. The error is the text of Redis's reply, for example
 // "ERR CONFIG SET failed (possibly related to argument 'port') - can't set immutable config".

@@ -81,7 +81,8 @@ constexpr Option kOptions[] = {
     {"unixsocketperm", kNetwork, kAtStart, PermissionField{&Config::unixsocketperm},
      "Permissions of the Unix socket; 0 leaves them to the umask."},
     {"protected-mode", kNetwork, kAnyTime, BoolField{&Config::protected_mode},
-     "Serve only this machine while there is no password."},
+     "Serve only this machine while there is no password. A member of a cluster without "
+     "`cluster-secret` does not start at an address that other machines reach."},
     {"tcp-backlog", kNetwork, kAtStart, Int{&Config::tcp_backlog, 0, kMaxInt},
      "Connections the kernel may hold before they are accepted."},
     {"io-threads", kNetwork, kAtStart, Int{&Config::io_threads, 0, 256},
@@ -97,13 +98,14 @@ constexpr Option kOptions[] = {
     {"maxclients", kNetwork, kAnyTime, Int{&Config::maxclients, 1, kMaxInt},
      "Clients connected at the same time; one more is refused."},
     {"requirepass", kNetwork, kAnyTime, TextField{&Config::requirepass, kAny},
-     "The password of the user `default`; empty for none."},
+     "The password of the user `default`; empty for none.", /*is_secret=*/true},
     {"requirepass-file", kNetwork, kAtStart, TextField{&Config::requirepass_file, kPath},
      "A file with the `requirepass` on its one line. It is read at each start and at SIGHUP, and "
      "CONFIG REWRITE does not write that password."},
     {"requirepass-also", kNetwork, kAnyTime, TextField{&Config::requirepass_also, kAny},
      "A second password that is good too, so that clients can change theirs one after the other; "
-     "empty for none. It counts only while there is a `requirepass`."},
+     "empty for none. It counts only while there is a `requirepass`.",
+     /*is_secret=*/true},
     {"requirepass-also-file", kNetwork, kAtStart, TextField{&Config::requirepass_also_file, kPath},
      "A file with the `requirepass-also`, like `requirepass-file`. It may be empty or missing."},
     {"proto-max-bulk-len", kNetwork, kAnyTime,
@@ -146,7 +148,7 @@ constexpr Option kOptions[] = {
     {"tls-key-file", kSecurity, kAnyTime, TextField{&Config::tls_key_file, kPath},
      "The private key of that certificate, in PEM."},
     {"tls-key-file-pass", kSecurity, kAnyTime, TextField{&Config::tls_key_file_pass, kAny},
-     "The passphrase of that key."},
+     "The passphrase of that key.", /*is_secret=*/true},
     {"tls-key-file-pass-file", kSecurity, kAtStart,
      TextField{&Config::tls_key_file_pass_file, kPath},
      "A file with the `tls-key-file-pass`, like `requirepass-file`."},
@@ -155,7 +157,8 @@ constexpr Option kOptions[] = {
     {"tls-client-key-file", kSecurity, kAnyTime, TextField{&Config::tls_client_key_file, kPath},
      "The private key of that certificate."},
     {"tls-client-key-file-pass", kSecurity, kAnyTime,
-     TextField{&Config::tls_client_key_file_pass, kAny}, "The passphrase of that key."},
+     TextField{&Config::tls_client_key_file_pass, kAny}, "The passphrase of that key.",
+     /*is_secret=*/true},
     {"tls-ca-cert-file", kSecurity, kAnyTime, TextField{&Config::tls_ca_cert_file, kPath},
      "The authorities that sign the certificates of clients and nodes, in PEM."},
     {"tls-ca-cert-dir", kSecurity, kAnyTime, TextField{&Config::tls_ca_cert_dir, kPath},
@@ -405,9 +408,9 @@ constexpr Option kOptions[] = {
      "This node refuses writes with NOREPLICAS while fewer other members answer it. A node without "
      "peers refuses all writes unless it is 0."},
     {"cluster-as-standalone", kCluster, kAnyTime, BoolField{&Config::cluster_as_standalone},
-     "Tell clients that this is one Redis: INFO and HELLO say `standalone`, and CLUSTER NODES, "
-     "SLOTS "
-     "and SHARDS are refused. For clients that detect a Redis Cluster, and then refuse keys of "
+     "Tell clients that this is one Redis: INFO and HELLO say `standalone`, and CLUSTER INFO, "
+     "NODES, SLOTS and the other subcommands that show a Redis Cluster are refused. For clients "
+     "that detect a Redis Cluster, and then refuse keys of "
      "several slots and other databases."},
     {"cluster-redirect", kCluster, kAnyTime, BoolField{&Config::cluster_redirect},
      "Answer a command on keys that this node does not hold with MOVED and where CLUSTER SLOTS has "
@@ -433,10 +436,10 @@ constexpr Option kOptions[] = {
      "cluster is created; CLUSTER COPIES changes it."},
     {"dyn-r", kCluster, kAnyTime, Int{&Config::dyn_r, 1, cluster::kMaxCopies},
      "R: of those N, how many answer a read before the client gets its reply. CONFIG SET sets it "
-     "at all linked nodes."},
+     "at all nodes."},
     {"dyn-w", kCluster, kAnyTime, Int{&Config::dyn_w, 1, cluster::kMaxCopies},
      "W: of those N, how many have stored a write before it is acknowledged. CONFIG SET sets it "
-     "at all linked nodes."},
+     "at all nodes."},
     {"dyn-lone-reads", kCluster, kAnyTime, BoolField{&Config::dyn_lone_reads},
      "Local reads: an owner answers reads from its own copy while it has a lease from the other "
      "owners. With no, every read goes to the key's coordinator, and no write waits for a lease."},
@@ -450,11 +453,11 @@ constexpr Option kOptions[] = {
     {"dyn-decide-locally", kCluster, kAnyTime, BoolField{&Config::dyn_decide_locally},
      "SET NX, pops, transactions and scripts are decided in the client's region, not in the home "
      "region. Clients in two regions can then get the same lock or item. In a cluster, CONFIG SET "
-     "sets it on the members that are linked at that time."},
+     "sets it on all members."},
     {"dyn-write-in-home", kCluster, kAnyTime, BoolField{&Config::dyn_write_in_home},
      "All writes run in the home region, so that they have one order, as on one Redis. Other "
      "regions then wait a round trip for each, and take none during a cut. In a cluster, CONFIG "
-     "SET sets it on the members that are linked at that time."},
+     "SET sets it on all members."},
     {"dyn-read-only", kCluster, kAnyTime, BoolField{&Config::dyn_read_only},
      "Refuse all writes with READONLY, as after DYN.EXPORT CUTOVER. All members of a cluster take "
      "the value that was set last."},
@@ -475,13 +478,16 @@ constexpr Option kOptions[] = {
      "neither let in nor linked with, and the context tokens of each member are honoured by the "
      "others. It proves which node is at the other end when a link begins; what is said on it is "
      "neither "
-     "encrypted nor signed. Empty: any node can be a member, and one without a cluster draws a "
-     "secret of its own at its first start and keeps it with its data."},
+     "encrypted nor signed. Empty: any node can be a member, which `protected-mode` allows only on "
+     "loopback. A node without a cluster draws a "
+     "secret of its own at its first start and keeps it with its data.",
+     /*is_secret=*/true},
     {"cluster-secret-file", kCluster, kAtStart, TextField{&Config::cluster_secret_file, kPath},
      "A file with the `cluster-secret`, like `requirepass-file`."},
     {"cluster-secret-also", kCluster, kAnyTime, TextField{&Config::cluster_secret_also, kAny},
      "A second secret that is good when another member uses it, so that members can change theirs "
-     "one after the other; empty for none."},
+     "one after the other; empty for none.",
+     /*is_secret=*/true},
     {"cluster-secret-also-file", kCluster, kAtStart,
      TextField{&Config::cluster_secret_also_file, kPath},
      "A file with the `cluster-secret-also`, like `requirepass-also-file`."},
@@ -586,10 +592,8 @@ std::string_view NearestOption(std::string_view name) {
 }
 
 bool IsSecretOption(std::string_view name) {
-  const std::string lower = ToLower(name);
-  if (lower.ends_with("-file")) return false;
-  return lower.starts_with("requirepass") || lower.starts_with("cluster-secret") ||
-         lower.ends_with("-pass") || lower.ends_with("auth");
+  const Option* const option = FindOption(name);
+  return option != nullptr ? option->is_secret : ToLower(name).ends_with("auth");
 }
 
 }  // namespace cartwheel::server

@@ -41,6 +41,7 @@ struct Option {
   WhenSet change;
   Field field;
   std::string_view help;
+  bool is_secret = false;
 };
 
 // An option of Redis that means something other than "nothing" here unless it has the harmless
@@ -67,7 +68,7 @@ std::string_view NameHere(std::string_view name);
 // what was meant.
 std::string_view NearestOption(std::string_view name);
 
-// Its value stands in no log and no error.
+// Whether the value stands in no log, error or report. `name` may be one that only Redis has.
 bool IsSecretOption(std::string_view name);
 
 }  // namespace cartwheel::server

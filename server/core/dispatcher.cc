@@ -231,8 +231,12 @@ Dispatcher::Fate Dispatcher::Route(Session& session, Args args, Now now) {
 
 Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
   Clients& clients = parts_.clients;
-  const Command* command = FindCommand(args[0]);
-  if (session.is_of_sentinel && !IsCommandOfSentinel(args)) command = nullptr;
+  const auto at_its_port = [&session](const Command* found) {
+    const bool is_hidden =
+        session.is_of_sentinel && found != nullptr && !found->HasTrait(kAtSentinelPort);
+    return is_hidden ? nullptr : found;
+  };
+  const Command* command = at_its_port(FindCommand(args[0]));
   if (command != nullptr && command->HasTrait(kWrapsCommand) && !session.command_levels &&
       !session.user->Check(*command, args, session.database)) {
     const auto request = ParseQuorumRequest(args, session.levels);
@@ -241,7 +245,7 @@ Dispatcher::Fate Dispatcher::RouteNamed(Session& session, Args args, Now now) {
     if (request && !request->command.empty()) return RouteWithLevels(session, *request, now);
   }
   const bool subcommand = command != nullptr && IsContainer(*command) && args.size() > 1;
-  if (subcommand) command = FindSubcommand(*command, args[1]);
+  if (subcommand) command = at_its_port(FindSubcommand(*command, args[1]));
   session.last_command = command;
   if (command == nullptr) {
     if (IsHttp(args[0])) {
@@ -297,6 +301,9 @@ std::string Dispatcher::WhyNot(Session& session, const Command& command, Args ar
   const bool is_on_keys = command.HasFlag(kWrite | kReadOnly | kMayReplicate);
   if (!runs || !ArityMatches(command, args.size())) return WrongArity(command);
   if (session.must_authenticate() && !command.HasFlag(kNoAuthNeeded)) return std::string(kNoAuth);
+  if (!parts_.access.knows_users()) [[unlikely]] {
+    if (std::string error = parts_.access.WhyClosed(session, command); !error.empty()) return error;
+  }
   if (!session.user->MayDoAll() && !session.is_of_sentinel) {
     std::string error =
         parts_.access.WhyDenied(session, command, args, AccessControl::Place::kRequest, now);

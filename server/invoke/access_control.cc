@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <ranges>
 #include <utility>
 #include <vector>
 
 #include "server/client/client_info.h"
+#include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
 
 namespace cartwheel::server {
@@ -17,6 +19,10 @@ constexpr std::string_view kProtectedMode =
     "from this machine only. Either set one ('requirepass' in the configuration, or CONFIG SET "
     "requirepass from a connection on this machine), or, on a network you trust, turn the "
     "protection off with 'protected-mode no'.";
+
+constexpr std::string_view kUsersUnknown =
+    "CLUSTERDOWN nothing was done: this node is new, and no other member has told it the cluster's "
+    "users yet";
 
 std::string TextOfDenial(Denial::Reason reason, const Command& command,
                          AccessControl::Place place) {
@@ -78,12 +84,16 @@ AccessControl::AccessControl(const Config& config, cluster::Replica& replica, Me
       own_default_(DefaultOfRequirepass()) {
   const auto [own, is_of_requirepass] = in_files.emplace(kDefaultUser, own_default_);
   own_default_ = own->second;
-  users_ = std::move(in_files);
+  users_ = in_files_ = std::move(in_files);
   default_ = &UserNamed(kDefaultUser);
   if (!member.has_peers()) return;
   register_.emplace(replica.engine(), member.options().self);
   const bool default_has_changed = register_->TakeFiles(users_, now.unix_ms());
   for (const std::string& name : register_->Names()) Adopt(name, register_->Find(name));
+  if (register_->is_blank() && member.driver() != nullptr &&
+      member.driver()->membership().agreed().has_record())
+    register_->NoteKnown();
+  FollowCluster(now);
   if (!default_has_changed || !register_->Find(kDefaultUser)) return;
   // A line that is taken out of one node's files must not open the whole cluster.
   if (!is_of_requirepass) Set(own_default_, now);
@@ -144,6 +154,20 @@ std::string AccessControl::WhyDenied(const Session& session, const Command& comm
   return TextOfDenial(denial->reason, command, place);
 }
 
+bool AccessControl::NeedsUsers(const Session& session, const Command& command) const {
+  if (session.is_of_sentinel || session.is_own) return false;
+  if (!knows_users()) return !command.HasTrait(kIsProbe);
+  return !session.must_authenticate() &&
+         (session.HasFlagOf(command, kWrite | kReadOnly | kMayReplicate) ||
+          (command.acl & kAclScripting) != 0);
+}
+
+std::string AccessControl::WhyClosed(const Session& session, const Command& command) const {
+  if (!NeedsUsers(session, command)) return "";
+  if (std::string why = member_.WhyNotServing(); !why.empty()) return why;
+  return member_.awaits_peers() || !awaited_.empty() ? "" : std::string(kUsersUnknown);
+}
+
 void AccessControl::Log(const Session& session, Denial::Reason reason, std::string_view object,
                         std::string_view user, Now now) {
   const bool is_multi = session.transaction.is_open || session.exec.is_running;
@@ -162,6 +186,11 @@ void AccessControl::Log(const Session& session, Denial::Reason reason, std::stri
 
 // The oldest go first. So idle strangers cannot keep out a client that knows its password.
 void AccessControl::Inspect(Now now) {
+  // A peer that does not know the users either tells nothing.
+  if (!knows_users() && !awaited_.empty() && now.monotonic_us >= awaits_until_us_) {
+    awaited_.clear();
+    clients_.WakeAt(now.monotonic_us);
+  }
   int strangers = 0;
   for (const auto& [id, session] : clients_.all() | std::views::reverse) {
     if (!session->socket.shakes_hands && !session->must_authenticate())
@@ -229,7 +258,8 @@ Users AccessControl::ForFiles() const {
 
 void AccessControl::NoteFiles(Users in_files) {
   in_files.emplace(kDefaultUser, DefaultOfRequirepass());
-  if (register_) register_->NoteFiles(in_files);
+  in_files_ = std::move(in_files);
+  if (register_) register_->NoteFiles(in_files_);
 }
 
 // ---- other members
@@ -245,22 +275,56 @@ void AccessControl::Announce(std::string_view records, cluster::NodeId but) {
   }
 }
 
-void AccessControl::PeerUp(cluster::NodeId peer, Now /*now*/) {
-  Tell(peer, register_->Encode(register_->Names()));
+// The users of one cluster must not get into another one: a stranger may have made them while this
+// node took itself for the first one.
+void AccessControl::FollowCluster(Now now) {
+  const MembershipDriver* const driver = member_.driver();
+  if (driver == nullptr) {
+    if (member_.options().members.size() == 1) NoteKnown(now);
+    return;
+  }
+  const cluster::AgreedTopology& agreed = driver->membership().agreed();
+  const uint64_t id = agreed.has_record() ? agreed.known().topology.cluster_id : 0;
+  const uint64_t before = std::exchange(cluster_id_, id);
+  if (knows_users() && (id == 0 || (before != 0 && before != id))) {
+    std::vector<std::string> names = register_->Names();
+    register_->Forget(in_files_);
+    was_told_ = false;
+    std::ranges::copy(register_->Names(), std::back_inserter(names));
+    for (const std::string& name : names) Adopt(name, register_->Find(name));
+  }
+  if (agreed.IsSingle()) NoteKnown(now);
+}
+
+void AccessControl::NoteKnown(Now now) {
+  if (knows_users()) return;
+  register_->NoteKnown();
+  clients_.WakeAt(now.monotonic_us);
+  Announce(register_->Encode(register_->Names()));
+}
+
+// A fixed list has no member that creates the cluster, so its new members tell each other too.
+void AccessControl::PeerUp(cluster::NodeId peer, Now now) {
+  constexpr int64_t kTellsWithinUs = 2'000'000;
+  FollowCluster(now);
+  if (knows_users() || member_.driver() == nullptr)
+    Tell(peer, register_->Encode(register_->Names()));
   if (!was_told_) awaited_.insert(peer);
+  awaits_until_us_ = now.monotonic_us + kTellsWithinUs;
 }
 
 void AccessControl::PeerDown(cluster::NodeId peer, Now now) {
-  if (AwaitsUsers()) clients_.WakeAt(now.monotonic_us);
+  if (!awaited_.empty()) clients_.WakeAt(now.monotonic_us);
   awaited_.erase(peer);
 }
 
 // News are forwarded, since their origin may not reach all members.
 void AccessControl::On(cluster::NodeId peer, const cluster::TellUsers& told, Now now) {
-  if (AwaitsUsers()) clients_.WakeAt(now.monotonic_us);
+  if (!awaited_.empty()) clients_.WakeAt(now.monotonic_us);
   const bool is_first = !std::exchange(was_told_, true);
   awaited_.clear();
   const std::vector<std::string> changed = register_->Merge(told.records);
+  NoteKnown(now);
   if (changed.empty()) return;
   Announce(register_->Encode(changed), peer);
   for (const std::string& name : changed) Adopt(name, register_->Find(name));
@@ -272,8 +336,10 @@ void AccessControl::On(cluster::NodeId peer, const cluster::TellUsers& told, Now
   }
 }
 
-void AccessControl::BeforeCommit(Now /*now*/) {
-  if (register_) register_->Stage();
+void AccessControl::BeforeCommit(Now now) {
+  if (!register_) return;
+  FollowCluster(now);
+  register_->Stage();
 }
 
 void AccessControl::AfterCommit(const storage::Error* failure, Now /*now*/) {

@@ -2,7 +2,9 @@
 // (docs/security.md).
 //
 // A node alone has the users of its files, as Redis has. A member has those of its cluster.
-// The default user is each member's own, from its files and requirepass, until a client changes it.
+// A member that is new or has lost its disk serves only probes, until another member has told it
+// the users, or it has created the cluster. The default user is each member's own, from its files
+// and requirepass, until a client changes it.
 #pragma once
 
 #include <optional>
@@ -56,13 +58,21 @@ class AccessControl final : public TurnPart {
   void PeerUp(cluster::NodeId peer, Now now) override;
   void PeerDown(cluster::NodeId peer, Now now) override;
   void On(cluster::NodeId peer, const cluster::TellUsers& told, Now now);
-  // Since its start this node reaches others, but none has told it of the users yet.
-  bool AwaitsUsers() const { return !awaited_.empty(); }
+  bool knows_users() const { return !register_ || register_->are_known(); }
+  // Only while the users are not known. Returns the error, or "" if the command may run or wait.
+  std::string WhyClosed(const Session& session, const Command& command) const;
+  // Whether the command waits for a peer that is about to tell this node the users.
+  bool Postpones(const Session& session, const Command& command) const {
+    return (!awaited_.empty() || !knows_users()) && NeedsUsers(session, command);
+  }
   void BeforeCommit(Now now) override;
   void AfterCommit(const storage::Error* failure, Now now) override;
 
  private:
   User DefaultOfRequirepass() const;
+  bool NeedsUsers(const Session& session, const Command& command) const;
+  void FollowCluster(Now now);
+  void NoteKnown(Now now);
   void Adopt(const std::string& name, std::optional<User> user);
   void Tell(cluster::NodeId peer, std::string_view records);
   void Announce(std::string_view records, cluster::NodeId but = cluster::kNoNode);
@@ -79,8 +89,11 @@ class AccessControl final : public TurnPart {
   Users users_;
   const User* default_ = nullptr;  // among them
   AclLog log_;
+  Users in_files_;
+  uint64_t cluster_id_ = 0;  // whose users these are, where members come and go
   bool was_told_ = false;
   std::set<cluster::NodeId> awaited_;
+  int64_t awaits_until_us_ = 0;  // while the users are not known
 };
 
 }  // namespace cartwheel::server

@@ -40,14 +40,4 @@ Args InWordsOfTable(const RenamedCommands& renamed, Args args,
   return words;
 }
 
-bool IsCommandOfSentinel(Args args) {
-  constexpr std::string_view kKnown[] = {
-      "auth",         "client|getname", "client|id", "client|setinfo", "client|setname",
-      "echo",         "hello",          "info",      "ping",           "psubscribe",
-      "punsubscribe", "quit",           "role",      "subscribe",      "unsubscribe"};
-  const Command* const command = FindByArgs(args);
-  return EqualsIgnoreCase(args[0], "sentinel") ||
-         (command != nullptr && std::ranges::find(kKnown, command->name) != std::end(kKnown));
-}
-
 }  // namespace cartwheel::server

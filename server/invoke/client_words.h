@@ -19,7 +19,4 @@ std::string WhyNotRename(const RenamedCommands& renamed);
 Args InWordsOfTable(const RenamedCommands& renamed, Args args,
                     std::vector<std::string_view>& words);
 
-// Whether sentinel-port knows the command.
-bool IsCommandOfSentinel(Args args);
-
 }  // namespace cartwheel::server

@@ -10,7 +10,8 @@ bool Pauses::Postpones(const Session& session, const Command& command, bool only
   const auto has = [&](uint32_t flags) { return session.HasFlagOf(command, flags); };
   if (has(kWrite) && engine_.WritesMustWait()) return true;
   if (member_.awaits_peers() && has(kWrite | kReadOnly)) return true;
-  if ((is_switching_ || access_.AwaitsUsers()) && !session.must_authenticate() &&
+  if (access_.Postpones(session, command)) return true;
+  if (is_switching_ && !session.must_authenticate() &&
       (has(kWrite | kReadOnly | kMayReplicate) || (command.acl & kAclScripting) != 0))
     return true;
   // Redis treats a MONITOR client as a replica, so CLIENT PAUSE does not apply to it.

@@ -32,16 +32,17 @@ cluster::Peers& RemoteSubscribers::links() const {
 // ---- for commands
 
 // In a transaction the reply is an element of EXEC's array, and does not wait.
-void RemoteSubscribers::AwaitPeers(Session& session, Now now) {
+void RemoteSubscribers::Await(Session& session, bool is_patient, Now now) {
   if (peers_.empty() || session.exec.is_running) return;
   wants_round_ = true;
-  Question<> question(now.monotonic_us + kMostWaitUs);
+  Question<> question(is_patient ? INT64_MAX : now.monotonic_us + kMostWaitUs);
   for (const auto& [id, peer] : peers_) {
-    if (IsWorthWaiting(id)) question.Await(id);
+    if (IsWorthWaiting(id, is_patient)) question.Await(id);
   }
   if (question.IsOver(now.monotonic_us)) return;
   waits_.push_back({.barrier = {session.id, session.replies.ReserveBarrier()},
                     .round = round_ + 1,
+                    .is_patient = is_patient,
                     .question = std::move(question)});
 }
 
@@ -230,9 +231,9 @@ int64_t RemoteSubscribers::NextDeadline() const {
   return waits_.empty() ? INT64_MAX : waits_.front().question.until_us();
 }
 
-bool RemoteSubscribers::IsWorthWaiting(cluster::NodeId peer) const {
+bool RemoteSubscribers::IsWorthWaiting(cluster::NodeId peer, bool is_patient) const {
   const auto found = peers_.find(peer);
-  return found != peers_.end() && !found->second.is_late && links().IsHealthy(peer);
+  return found != peers_.end() && (is_patient || !found->second.is_late) && links().IsHealthy(peer);
 }
 
 // Notes that the peer knows all changes up to this round.
@@ -244,7 +245,8 @@ void RemoteSubscribers::Confirm(cluster::NodeId peer, uint64_t round) {
 void RemoteSubscribers::EndWaits(Now now) {
   for (; !waits_.empty(); waits_.pop_front()) {
     Wait& wait = waits_.front();
-    wait.question.GiveUp([this](cluster::NodeId peer) { return !IsWorthWaiting(peer); });
+    wait.question.GiveUp(
+        [&](cluster::NodeId peer) { return !IsWorthWaiting(peer, wait.is_patient); });
     if (!wait.question.IsOver(now.monotonic_us)) return;
     for (const cluster::NodeId peer : wait.question.awaited()) peers_.at(peer).is_late = true;
     cluster_->LiftBarrier(wait.barrier, now);

@@ -42,7 +42,9 @@ class RemoteSubscribers final : public TurnPart {
 
   // Holds back the reply of the session's running command until the peers know what that command
   // changes. A client that has the reply to its SUBSCRIBE is then counted at every node.
-  void AwaitPeers(Session& session, Now now);
+  void AwaitPeers(Session& session, Now now) { Await(session, /*is_patient=*/false, now); }
+  // The same for a change of users or options, which waits for each peer for as long as it answers.
+  void AwaitAllPeers(Session& session, Now now) { Await(session, /*is_patient=*/true, now); }
   // Returns how many subscribers at other nodes get a message to the channel.
   size_t ReceiversElsewhere(Kind kind, std::string_view channel) const;
   // The answers to PUBSUB for this client. The names are in ascending order, each once.
@@ -99,15 +101,17 @@ class RemoteSubscribers final : public TurnPart {
   struct Wait {
     ReplyPlace barrier;
     uint64_t round = 0;
+    bool is_patient = false;
     Question<> question;
   };
 
+  void Await(Session& session, bool is_patient, Now now);
   cluster::Peers& links() const;
   Share ShareOf(const Session& session) const;
   void NoteInterestInKeys();
   bool HasNews() const;
   void Tell(cluster::NodeId peer, Counts counts, uint64_t round);
-  bool IsWorthWaiting(cluster::NodeId peer) const;
+  bool IsWorthWaiting(cluster::NodeId peer, bool is_patient) const;
   void Confirm(cluster::NodeId peer, uint64_t round);
   void EndWaits(Now now);
 

@@ -203,20 +203,22 @@ void PubSubShardNumSub(CommandContext& context, const RemoteSubscribers& subscri
 
 // acl.cc
 void AclCat(CommandContext& context);
-void AclDelUser(CommandContext& context, AccessControl& access);
+void AclDelUser(CommandContext& context, AccessControl& access, RemoteSubscribers& subscribers);
 void AclDryRun(CommandContext& context, AccessControl& access);
 void AclGenPass(CommandContext& context);
 void AclGetUser(CommandContext& context, AccessControl& access);
 void AclList(CommandContext& context, AccessControl& access);
-void AclLoad(CommandContext& context, const Config& config, AccessControl& access);
+void AclLoad(CommandContext& context, const Config& config, AccessControl& access,
+             RemoteSubscribers& subscribers);
 void AclShowLog(CommandContext& context, AccessControl& access);
 void AclSave(CommandContext& context, const Config& config, AccessControl& access);
-void AclSetUser(CommandContext& context, const Config& config, AccessControl& access);
+void AclSetUser(CommandContext& context, const Config& config, AccessControl& access,
+                RemoteSubscribers& subscribers);
 void AclUsers(CommandContext& context, AccessControl& access);
 void AclWhoAmI(CommandContext& context);
 
 // features/transfer/transfer_commands.cc
-void DynImportCutover(CommandContext& context, Transfers& transfers);
+void DynImportCutover(CommandContext& context, AccessControl& access, Transfers& transfers);
 void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers);
 void DynImportFrom(CommandContext& context, const Member& member, Transfers& transfers);
 void DynImportStop(CommandContext& context, Transfers& transfers);

@@ -41,6 +41,11 @@ constexpr Command ContainerRow(std::string_view name, std::string_view group,
           .summary = summary};
 }
 
+constexpr Command WithTraits(uint64_t traits, Command row) {
+  row.traits |= traits;
+  return row;
+}
+
 constexpr Command HelpRow(std::string_view name, std::string_view group, std::string_view since,
                           uint32_t acl) {
   return {.name = name,

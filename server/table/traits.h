@@ -81,6 +81,13 @@ enum Trait : uint64_t {
   // Two kinds of kAffectsLater, which affect only EVALSHA.
   kLoadsScript = 1ULL << 31,
   kFlushesScripts = 1ULL << 32,
+  // Traits that say where a command is taken.
+  kAtSentinelPort = 1ULL << 33,  // Sentinel's own commands, and those on the client's connection
+  kShowsCluster =
+      1ULL << 34,  // clients detect a Redis Cluster by it: cluster-as-standalone hides it
+  // A node takes it before it has the users of its cluster. It shows no key, user or secret, and
+  // changes none. It may help the node into a cluster.
+  kIsProbe = 1ULL << 35,
 };
 
 }  // namespace cartwheel::server

@@ -25,7 +25,7 @@ constexpr std::string_view kName = "fuzz.conf";
 
 Values AllValues(const Config& config) {
   constexpr std::string_view kAll[] = {"*"};
-  return GetConfig(config, kAll);
+  return GetConfig(config, kAll, /*with_secrets=*/true);
 }
 
 bool Same(const Config& a, const Config& b) {

@@ -68,9 +68,69 @@ class AsStandalone(unittest.TestCase):
         node("CONFIG", "SET", "cluster-as-standalone", "yes")
         self.assertEqual((node.info("redis_mode"), node.info("cluster_enabled")), ("standalone", 0))
         self.assertIn(b"standalone", node("HELLO", 2))
-        for listing in ("NODES", "SLOTS", "SHARDS"):
+        for listing in ("INFO", "NODES", "SLOTS", "SHARDS"):
             self.assertRaisesRegex(redis.ResponseError, "cluster support disabled", node, "CLUSTER", listing)
         self.assertEqual(node("CLUSTER", "WAIT"), b"OK")
+        self.assertEqual(node.info("cluster_state"), "ok")
+
+
+class Closed(unittest.TestCase):
+    def setUp(self):
+        self.lab = self.enterContext(Lab())
+
+    def test_a_node_without_a_secret_does_not_start_where_others_reach_it(self):
+        self.assertRaisesRegex(RuntimeError, "cluster-secret is not set", self.lab.cartwheel,
+                               "--cluster-enabled", "yes", "--cluster-bind", "192.0.2.1")
+
+    def test_a_node_in_no_cluster_serves_only_probes(self):
+        node = self.lab.cartwheel("--cluster-join", f"127.0.0.1:{free_port()}", "--cluster-port", free_port())
+        for line in ("ACL SETUSER guest on nopass", "CONFIG GET cluster-secret"):
+            self.assertRaisesRegex(redis.ResponseError, "CLUSTERDOWN|cluster", node, *line.split())
+        self.assertEqual(node.info("cluster_formed"), 0)
+
+    def test_the_users_of_a_cluster_of_one_do_not_get_into_the_cluster_that_it_joins(self):
+        first = self.lab.cluster(2, copies=2)[0]
+        first("ACL", "SETUSER", "anna", "on")
+        first("SET", "k", 1)
+        other = self.lab.cartwheel("--cluster-enabled", "yes", "--cluster-port", free_port())
+        until(lambda: other.info("cluster_formed"))
+        other("ACL", "SETUSER", "guest", "on")
+        other("CLUSTER", "MEET", "127.0.0.1", first.port, first.option("--cluster-port"))
+        until(lambda: other.info("cluster_known_nodes") == 3 and other.info("cluster_formed"))
+        for node in first, other:
+            self.assertEqual(node("ACL", "USERS"), [b"anna", b"default"])
+
+    def test_the_sentinel_port_takes_what_concerns_a_connection_and_tells_of_no_key(self):
+        node = self.lab.cartwheel("--sentinel-port", free_port())
+        sentinel = redis.Connection("127.0.0.1", node.option("--sentinel-port"), socket_timeout=60)
+        for line in ("CLIENT TRACKING ON BCAST", "CLIENT NO-EVICT ON"):
+            sentinel.send_command(*line.split())
+            self.assertEqual(sentinel.read_response(), b"OK")
+        self.assertEqual(node.info("tracking_clients"), 0)
+        sentinel.send_command("CLIENT", "LIST")
+        self.assertRaisesRegex(redis.ResponseError, "unknown", sentinel.read_response)
+
+
+class Agreement(unittest.TestCase):
+    def test_an_option_outlasts_a_restart_unless_the_configuration_has_changed(self):
+        nodes = self.enterContext(Lab()).cluster(3, "--lua-time-limit", 1000)
+        nodes[0]("CONFIG", "SET", "lua-time-limit", 2000)
+        for configured, expected in (1000, b"2000"), (3000, b"3000"):
+            nodes[1].process.terminate()
+            nodes[1].process.wait()
+            nodes[1].command[nodes[1].command.index("--lua-time-limit") + 1] = configured
+            nodes[1].start()
+            until(lambda: all(node("CONFIG", "GET", "lua-time-limit")[1] == expected for node in nodes))
+
+    def test_no_zone_has_most_voters_in_whatever_order_the_nodes_have_come(self):
+        nodes = self.enterContext(Lab()).cluster(7, each=lambda i: ["--cluster-zone", "aaabbcc"[i]])
+
+        def zones_of_voters():
+            members = json.loads(nodes[0]("CLUSTER", "RING", "JSON"))["nodes"]
+            return [member["zone"] for member in members if member["voter"]]
+
+        until(lambda: sorted(map(zones_of_voters().count, "abc")) == [1, 2, 2])
+        self.assertEqual(nodes[0]("CLUSTER", "RING").count(b", voter"), 5)
 
 
 class HotKeys(unittest.TestCase):

@@ -1,4 +1,7 @@
 // CONFIG: options at run time, and the file they came from.
+#include <algorithm>
+#include <ranges>
+
 #include "server/acl/user.h"
 #include "server/client/telemetry.h"
 #include "server/config/config.h"
@@ -13,10 +16,10 @@ namespace cartwheel::server {
 
 // A password gives more than the right to read options. Who may replace it may also see it.
 void ConfigGet(CommandContext& context, const Config& config) {
-  auto options = GetConfig(config, context.args.subspan(2));
   constexpr std::string_view kSet[] = {"config", "set"};
-  if (context.session.user->Check(*FindByArgs(kSet), kSet, context.session.database))
-    std::erase_if(options, [](const auto& option) { return IsSecretOption(option.first); });
+  const bool may_set =
+      !context.session.user->Check(*FindByArgs(kSet), kSet, context.session.database);
+  const auto options = GetConfig(config, context.args.subspan(2), /*with_secrets=*/may_set);
   context.reply.Map(options.size());
   for (const auto& [name, value] : options) {
     context.reply.Bulk(name);
@@ -31,8 +34,11 @@ void ConfigSet(CommandContext& context, OptionChanges& changes, SharedOptions& s
   const Args names_and_values = context.args.subspan(2);
   if (const auto set = changes.Set(names_and_values, context.now); !set)
     return context.reply.Error(set.error());
-  if (shared.NoteSet(names_and_values, context.now))
-    subscribers.AwaitPeers(context.session, context.now);
+  // A password may change the default user of all nodes.
+  const bool has_secret =
+      std::ranges::any_of(names_and_values | std::views::stride(2), IsSecretOption);
+  if (shared.NoteSet(names_and_values, context.now) || has_secret)
+    subscribers.AwaitAllPeers(context.session, context.now);
   context.reply.Ok();
 }
 

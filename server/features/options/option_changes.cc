@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/acl/user_files.h"
+#include "server/config/cluster_config.h"
 #include "server/config/config_file.h"
 #include "server/config/local_nodes.h"
 #include "server/execute/stored_items.h"
@@ -63,6 +64,12 @@ OptionChanges::Result OptionChanges::Check(Args names_and_values, const Config& 
                        "clients, try with " +
                            std::to_string(fit));
     }
+  }
+  if (config_.protected_mode != before.protected_mode ||
+      config_.cluster_secret != before.cluster_secret) {
+    const auto cluster = ClusterConfigOf(config_);
+    if (const auto why = cluster ? WhyBusIsUnprotected(config_, *cluster) : std::nullopt)
+      return SetFailed(before.protected_mode ? "cluster-secret" : "protected-mode", *why);
   }
   const std::string of_tls = OptionAmong(names_and_values, "tls-");
   if (const auto loaded = of_tls.empty() ? TlsContext::Result() : tls_.Load(config_); !loaded)

@@ -1,7 +1,9 @@
 #include "server/features/options/shared_options.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "cluster/base/byte_fields.h"
 #include "server/config/config_table.h"
 #include "server/peers/node_driver.h"
 #include "server/text/text.h"
@@ -31,10 +33,12 @@ constexpr std::string_view kSharedOptions[] = {"bf-error-rate",
                                                "stream-node-max-bytes",
                                                "stream-node-max-entries"};
 
-// Without these a subscriber would miss events, and a node would take writes behind a cutover. The
-// others are told only when they are set, so that a restart can bring the value of a node's
-// configuration.
-constexpr std::string_view kLasting[] = {"dyn-read-only", "notify-keyspace-events"};
+// Without these a subscriber would miss events, and a node would take writes behind a cutover. So
+// they spread from any configuration that has them.
+constexpr std::string_view kSpreading[] = {"dyn-read-only", "notify-keyspace-events"};
+
+constexpr std::string_view kFiledOptionsKey = "filed options";
+constexpr uint64_t kTimeOfConfigured = 1;
 
 }  // namespace
 
@@ -42,13 +46,28 @@ std::span<const std::string_view> NamesOfSharedOptions() {
   return kSharedOptions;
 }
 
-SharedOptions::SharedOptions(const Config& config, const Member& member, OptionChanges& changes)
-    : config_(config), member_(member), changes_(changes) {
+SharedOptions::SharedOptions(const Config& config, storage::Engine& engine, const Member& member,
+                             OptionChanges& changes, Now now)
+    : config_(config), engine_(engine), member_(member), changes_(changes) {
   if (!member.has_peers()) return;
   for (const std::string_view name : kSharedOptions) {
     const bool is_default = IsDefault(FindOption(name)->field, config);
-    options_.Put({std::string(name), is_default ? 0U : 1U, member.node().self()});
+    options_.Put({std::string(name), is_default ? 0 : kTimeOfConfigured, member.node().self()});
+    configured_.push_back(ValueOf(name));
   }
+  filed_ = engine.Get(storage::Keyspace::kMeta, kFiledOptionsKey).value_or("");
+  for (cluster::ByteReader in(filed_); in.ok() && !in.empty();) {
+    const std::string name(in.Bytes());
+    const std::string_view configured = in.Bytes();
+    const std::string_view in_use = in.Bytes();  // CONFIG REWRITE may have written this one
+    if (in.ok() && options_.Find(name) != nullptr && ValueOf(name) != configured &&
+        ValueOf(name) != in_use)
+      options_.Put({name, static_cast<uint64_t>(now.unix_ms()), member.node().self()});
+  }
+}
+
+std::string SharedOptions::ValueOf(std::string_view name) const {
+  return FormatField(FindOption(name)->field, config_);
 }
 
 bool SharedOptions::NoteSet(Args names_and_values, Now now) {
@@ -67,23 +86,53 @@ bool SharedOptions::NoteSet(Args names_and_values, Now now) {
 }
 
 void SharedOptions::PeerUp(cluster::NodeId peer, Now /*now*/) {
-  for (const std::string_view name : kLasting) {
-    if (const LatestValue& option = *options_.Find(name); option.time_ms != 0) Tell(peer, option);
+  for (const auto& [name, option] : options_.all()) {
+    if (option.time_ms > (std::ranges::contains(kSpreading, name) ? 0 : kTimeOfConfigured))
+      Tell(peer, option);
   }
 }
 
 void SharedOptions::Tell(cluster::NodeId peer, const LatestValue& option) const {
-  const std::string value = FormatField(FindOption(option.name)->field, config_);
+  const std::string value = ValueOf(option.name);
   member_.node().peers().SendAnyway(
       peer, cluster::TellOption{option.name, option.time_ms, option.node, value});
 }
 
-// A later release may share more options, or know more values.
-void SharedOptions::On(cluster::NodeId /*from*/, const cluster::TellOption& told, Now now) {
+// A later release may share more options, or know more values. News are passed on, since their
+// origin may not reach all members.
+void SharedOptions::On(cluster::NodeId from, const cluster::TellOption& told, Now now) {
   const LatestValue option{std::string(told.name), told.time_ms, told.node};
   if (options_.Find(told.name) == nullptr || !options_.IsNews(option)) return;
   const std::string_view name_and_value[] = {told.name, told.value};
-  if (changes_.Set(name_and_value, now)) options_.Merge(option);
+  if (!changes_.Set(name_and_value, now)) return;
+  options_.Merge(option);
+  for (const auto& [peer, since_ms] : member_.links()) {
+    if (peer != from) Tell(peer, option);
+  }
+}
+
+// ---- what the next start compares its configuration with
+
+std::string SharedOptions::Filed() const {
+  std::string bytes;
+  cluster::ByteWriter out(bytes);
+  for (size_t i = 0; i < configured_.size(); ++i)
+    out.Bytes(kSharedOptions[i]).Bytes(configured_[i]).Bytes(ValueOf(kSharedOptions[i]));
+  return bytes;
+}
+
+void SharedOptions::Inspect(Now /*now*/) {
+  if (config_.memory_only()) return;
+  if (const std::string before = std::exchange(filed_, Filed()); before != filed_)
+    is_stored_ = false;
+}
+
+void SharedOptions::BeforeCommit(Now /*now*/) {
+  if (!is_stored_) engine_.PutRemains(storage::Keyspace::kMeta, kFiledOptionsKey, filed_);
+}
+
+void SharedOptions::AfterCommit(const storage::Error* failure, Now /*now*/) {
+  is_stored_ = is_stored_ || failure == nullptr;
 }
 
 }  // namespace cartwheel::server

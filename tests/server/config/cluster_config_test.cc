@@ -167,6 +167,21 @@ TEST(ClusterConfig, TheNameTellsClustersApartTheSameWayForEver) {
   EXPECT_EQ(ClusterIdOf("a"), 0xaf63dc4c8601ec8c);  // of the FNV-1a test vectors
 }
 
+TEST(ClusterSecret, ProtectedModeNeedsOneWhereOtherMachinesReachTheNode) {
+  const auto is_refused = [](const std::string& address, const std::string& secret, bool protects) {
+    Config config;
+    config.cluster_secret = secret;
+    config.protected_mode = protects;
+    return WhyBusIsUnprotected(config,
+                               Parse("cluster-enabled yes\ncluster-bind " + address).cluster)
+        .has_value();
+  };
+  EXPECT_TRUE(is_refused("0.0.0.0", "", true));
+  EXPECT_FALSE(is_refused("0.0.0.0", "", false));
+  EXPECT_FALSE(is_refused("0.0.0.0", "abc", true));
+  EXPECT_FALSE(is_refused("127.0.0.1", "", true));
+}
+
 TEST(ClusterSecret, AWeakOneIsToldWhereOtherMachinesReachTheNode) {
   const auto warning = [](const std::string& address, const std::string& secret) {
     Config config;

@@ -20,7 +20,7 @@ using testing::Pair;
 using Values = std::vector<std::pair<std::string, std::string>>;
 
 Values Get(const Config& config, std::vector<std::string_view> patterns) {
-  return GetConfig(config, patterns);
+  return GetConfig(config, patterns, /*with_secrets=*/true);
 }
 
 std::string GetOne(const Config& config, std::string_view name) {

@@ -111,6 +111,47 @@ TEST_F(UsersInCluster, ADeletionWinsOverWhatTheOtherSideOfACutDid) {
   EXPECT_TRUE(LetsIn(1));
 }
 
+TEST_F(UsersInCluster, OffWinsOverWhatTheOtherSideOfACutDidAndTwoOfThemDeleteNothing) {
+  for (const std::string other : {"+get", "off"}) {
+    nodes_.CutOff(1);
+    nodes_.Run(0, "ACL SETUSER anna off");
+    nodes_.Advance(100'000);
+    nodes_.Run(1, "ACL SETUSER anna " + other);
+    nodes_.HealAll();
+    for (size_t node = 0; node < 4; ++node) EXPECT_FALSE(LetsIn(node));
+    nodes_.Run(2, "ACL SETUSER anna on");
+    EXPECT_TRUE(LetsIn(1));
+  }
+}
+
+TEST_F(UsersInCluster, AChangeIsAnsweredWhenEachNodeThatAnswersHasIt) {
+  nodes_.Stall(1);
+  nodes_.at(0).Receive("admin", "ACL DELUSER anna\r\n");
+  nodes_.Advance(150'000);
+  EXPECT_EQ(nodes_.at(0).Take("admin"), "");
+  nodes_.Resume(1);
+  EXPECT_EQ(nodes_.at(0).Take("admin"), ":1\r\n");
+  EXPECT_FALSE(LetsIn(1));
+  nodes_.Freeze(2);
+  EXPECT_EQ(nodes_.Run(0, "ACL SETUSER anna on"), "OK");
+}
+
+TEST_F(UsersInCluster, AUserThatDeletesItselfHearsTheReply) {
+  ASSERT_TRUE(LetsIn(0));
+  EXPECT_EQ(nodes_.Run(0, "anna", "ACL DELUSER anna"), "(integer) 1");
+  EXPECT_FALSE(nodes_.at(0).connected("anna"));
+}
+
+TEST_F(UsersInCluster, AWipedNodeServesOnlyProbesUntilItHasTheUsers) {
+  nodes_.LoseData(1);
+  for (const char* line : {"ACL SETUSER guest on nopass", "CONFIG GET cluster-secret", "GET k",
+                           "CONFIG SET dyn-r 1", "FUNCTION FLUSH", "SUBSCRIBE news", "MONITOR"})
+    EXPECT_THAT(nodes_.Run(1, line), HasSubstr("CLUSTERDOWN")) << line;
+  EXPECT_EQ(nodes_.Run(1, "PING"), "PONG");
+  nodes_.HealAll();
+  EXPECT_THAT(nodes_.Run(1, "ACL USERS"), HasSubstr("anna"));
+}
+
 TEST_F(UsersInCluster, AChangeGoesAroundABrokenLink) {
   nodes_.Cut(0, 1);
   EXPECT_TRUE(LetsIn(1));
