@@ -25,8 +25,9 @@ TEST(SharedOptions, TheyAndLibrariesGoAroundABrokenLink) {
   ClusterTester nodes(3);
   nodes.Cut(0, 1);
   ASSERT_EQ(nodes.Run(0, "CONFIG SET lua-time-limit 1234"), "OK");
-  nodes.Run(0, R"(FUNCTION LOAD "#!lua name=shop\nredis.register_function('f', function() end)") ");
-      EXPECT_EQ(LimitAt(nodes, 1), 1234);
+  nodes.Run(0,
+            R"-(FUNCTION LOAD "#!lua name=shop\nredis.register_function('f', function() end)")-");
+  EXPECT_EQ(LimitAt(nodes, 1), 1234);
   EXPECT_THAT(nodes.Run(1, "FUNCTION LIST"), testing::HasSubstr("shop"));
 }
 
