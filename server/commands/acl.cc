@@ -49,8 +49,8 @@ void AclSetUser(CommandContext& context, const Config& config, AccessControl& ac
   User user = access.users().contains(name) ? access.UserNamed(name) : User(name, all_channels);
   const auto applied = user.Apply(context.args.subspan(3), all_channels);
   if (!applied) return context.reply.Error("ERR " + applied.error());
-  access.Set(user, context.now);
   subscribers.AwaitAllPeers(context.session, context.now);
+  access.Set(user, context.now);
   context.reply.Ok();
 }
 
@@ -60,8 +60,9 @@ void AclDelUser(CommandContext& context, AccessControl& access, RemoteSubscriber
   if (std::ranges::count(names, kDefaultUser) > 0)
     return context.reply.Error("ERR The 'default' user cannot be removed");
   const size_t before = access.users().size();
-  for (const std::string_view name : names) access.Delete(std::string(name), context.now);
+  // The wait comes first, since the change may close this very connection.
   subscribers.AwaitAllPeers(context.session, context.now);
+  for (const std::string_view name : names) access.Delete(std::string(name), context.now);
   context.reply.Integer(static_cast<int64_t>(before - access.users().size()));
 }
 
@@ -192,8 +193,8 @@ void AclLoad(CommandContext& context, const Config& config, AccessControl& acces
     return context.reply.Error("ERR " + users.error() +
                                ". WARNING: ACL errors detected, no change to the previously active "
                                "ACL rules was performed");
-  access.Load(*std::move(users), context.now);
   subscribers.AwaitAllPeers(context.session, context.now);
+  access.Load(*std::move(users), context.now);
   context.reply.Ok();
 }
 

@@ -88,11 +88,12 @@ AccessControl::AccessControl(const Config& config, cluster::Replica& replica, Me
   default_ = &UserNamed(kDefaultUser);
   if (!member.has_peers()) return;
   register_.emplace(replica.engine(), member.options().self);
-  const bool default_has_changed = register_->TakeFiles(users_, now.unix_ms());
-  for (const std::string& name : register_->Names()) Adopt(name, register_->Find(name));
   if (register_->is_blank() && member.driver() != nullptr &&
       member.driver()->membership().agreed().has_record())
     register_->NoteKnown();
+  if (!knows_users()) register_->Forget(in_files_);
+  const bool default_has_changed = knows_users() && register_->TakeFiles(users_, now.unix_ms());
+  for (const std::string& name : register_->Names()) Adopt(name, register_->Find(name));
   FollowCluster(now);
   if (!default_has_changed || !register_->Find(kDefaultUser)) return;
   // A line that is taken out of one node's files must not open the whole cluster.
@@ -300,7 +301,8 @@ void AccessControl::NoteKnown(Now now) {
   if (knows_users()) return;
   register_->NoteKnown();
   clients_.WakeAt(now.monotonic_us);
-  Announce(register_->Encode(register_->Names()));
+  const std::string records = register_->Encode(register_->Names());
+  for (const auto& [peer, since] : member_.links()) Tell(peer, records);
 }
 
 // A fixed list has no member that creates the cluster, so its new members tell each other too.

@@ -68,6 +68,9 @@ class Machines(unittest.TestCase):
     def test_a_killed_node_starts_again_with_the_file_that_it_has_rewritten(self):
         host = HOSTS[0]
         service = self.start(host, 2)
+        for other in HOSTS[1:]:
+            self.start(other, 1)
+        self.await_members(4)
         pids = [until(lambda: self.ask(host, node, "INFO")["process_id"]) for node in range(2)]
         before = self.file_of(host).read_text()
         self.ask(host, 1, "CONFIG SET", "timeout", 77)

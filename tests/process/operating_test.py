@@ -100,6 +100,13 @@ class Closed(unittest.TestCase):
         for node in first, other:
             self.assertEqual(node("ACL", "USERS"), [b"anna", b"default"])
 
+    def test_a_user_that_deletes_itself_hears_the_reply_when_it_is_gone_everywhere(self):
+        nodes = self.lab.cluster(3, *PATIENT)
+        nodes[0]("ACL", "SETUSER", "anna", "on", ">word", "+@all")
+        anna = nodes[1].connect(username="anna", password="word")
+        self.assertEqual(anna.execute_command("ACL", "DELUSER", "anna"), 1)
+        self.assertEqual(nodes[2]("ACL", "USERS"), [b"default"])
+
     def test_the_sentinel_port_takes_what_concerns_a_connection_and_tells_of_no_key(self):
         node = self.lab.cartwheel("--sentinel-port", free_port())
         sentinel = redis.Connection("127.0.0.1", node.option("--sentinel-port"), socket_timeout=60)

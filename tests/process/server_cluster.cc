@@ -58,6 +58,8 @@ std::vector<std::string> ServerCluster::OptionsOf(int id) const {
   }
   if (!listed && options_.wires != nullptr)
     words.insert(words.end(), {"--cluster-bind", Switch::AddressOf(id)});
+  if (options_.wires != nullptr)
+    words.insert(words.end(), {"--cluster-secret", "of the networks of this test"});
   words.insert(words.end(), {"--dyn-deadline", kDeadlineMs});
   words.insert(words.end(), options_.of_all.begin(), options_.of_all.end());
   return words;

@@ -41,6 +41,7 @@ class StoredUsers : public testing::Test {
     if (users_) users_->Stage();
     ASSERT_TRUE(engine_->Commit());
     users_.emplace(*engine_, cluster::NodeId{1});
+    users_->NoteKnown();
     users_->TakeFiles(*ParseAclFile("user default on\n" + file, "", false), 1000);
   }
 
@@ -67,6 +68,18 @@ TEST_F(StoredUsers, TheFileOfANewNodeGivesWayToTheCluster) {
   users_->Merge(other.Delete("anna", 1) + other.Set(User("bert"), 1));
   EXPECT_FALSE(users_->Find("anna"));
   EXPECT_FALSE(users_->Find("bert")->IsOpen());
+}
+
+TEST_F(StoredUsers, ThatAreForgottenStayUnknownThroughARestart) {
+  StartWith("");
+  users_->Set(User("guest"), 1);
+  StartWith("");
+  users_->Forget(*ParseAclFile("user anna on", "", false));
+  users_->Stage();
+  ASSERT_TRUE(engine_->Commit());
+  const ClusterUsers restarted(*engine_, cluster::NodeId{1});
+  EXPECT_FALSE(restarted.are_known() || restarted.is_blank());
+  EXPECT_EQ(restarted.Names(), std::vector<std::string>{"anna"});
 }
 
 TEST_F(StoredUsers, ADamagedOneIsOff) {

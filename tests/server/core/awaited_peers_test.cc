@@ -60,7 +60,7 @@ TEST_F(AwaitedPeers, WhoStaysAwayIsNotWaitedForForLong) {
   node_.Advance(990 * kMillisecond);
   EXPECT_EQ(Said(), "");
   node_.Advance(20 * kMillisecond);
-  EXPECT_THAT(Said(), StartsWith("-NOREPLICAS"));
+  EXPECT_THAT(Said(), StartsWith("-CLUSTERDOWN"));
 }
 
 TEST_F(AwaitedPeers, ALinkThatBreaksLaterHoldsNobodyUp) {

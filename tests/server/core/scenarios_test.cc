@@ -254,8 +254,10 @@ TEST(Scenarios, AWriteAfterALossIsNotTakenForOneBeforeIt) {
       ASSERT_EQ(cluster.Run(owner, "DEL k"), "(integer) 1");
     }
     ASSERT_GT(HintsAt(cluster, nodes[3]) + HintsAt(cluster, nodes[4]), 0U);
-    // Then the first loses its data, and takes a write while it knows of nobody ...
+    // Then the first loses its data, and takes a write while it knows only the users ...
     cluster.LoseData(owner);
+    cluster.at(owner).server().ReceiveFromPeer(ClusterTester::IdOf(nodes[1]), cluster::TellUsers{},
+                                               cluster.at(owner).now());
     cluster.Advance(kSecondUs);
     ASSERT_EQ(cluster.Run(owner, "DYN.QUORUM W 1 SET k new"), "OK");
     // ... and all that is old arrives, some of it twice.

@@ -136,12 +136,6 @@ TEST_F(UsersInCluster, AChangeIsAnsweredWhenEachNodeThatAnswersHasIt) {
   EXPECT_EQ(nodes_.Run(0, "ACL SETUSER anna on"), "OK");
 }
 
-TEST_F(UsersInCluster, AUserThatDeletesItselfHearsTheReply) {
-  ASSERT_TRUE(LetsIn(0));
-  EXPECT_EQ(nodes_.Run(0, "anna", "ACL DELUSER anna"), "(integer) 1");
-  EXPECT_FALSE(nodes_.at(0).connected("anna"));
-}
-
 TEST_F(UsersInCluster, AWipedNodeServesOnlyProbesUntilItHasTheUsers) {
   nodes_.LoseData(1);
   for (const char* line : {"ACL SETUSER guest on nopass", "CONFIG GET cluster-secret", "GET k",

@@ -55,6 +55,7 @@ TEST(Exporter, OwnersThatHaveLostTheirDataGiveNoFile) {
   cluster.LoseData(0);
   cluster.LoseData(1);
   cluster.Heal(0, 1);
+  cluster.Settle();
   BeginExport(cluster, 0);
   cluster.Advance(12 * kSecondUs);
   EXPECT_FALSE(cluster.at(0).connected("backup"));
