@@ -9,6 +9,7 @@
 #include "cluster/base/node_name.h"
 #include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
+#include "server/config/config.h"
 #include "server/core/upkeep.h"
 #include "server/features/oversight/oversight.h"
 #include "server/features/tags/rule_proposals.h"
@@ -105,7 +106,8 @@ std::string WhyNotServing(const Parts& parts, Now now) {
   if (health.undecidable == 0) return "";
   const size_t percent = std::max<size_t>(
       (100 * health.undecidable + cluster::kPartitions / 2) / cluster::kPartitions, 1);
-  return fmt::format("Locks, pops and scripts are refused for {} % of the keys.", percent);
+  return fmt::format("Locks, pops and scripts {} for {} % of the keys.",
+                     parts.config.dyn_undecided ? "lack a majority" : "are refused", percent);
 }
 
 std::string WhyNotMoving(const Parts& parts, bool with_keys) {

@@ -182,7 +182,7 @@ class Watch(unittest.TestCase):
         subprocess.run(["promtool", "check", "config", ROOT / "docker/prometheus.yaml"], check=True)
         subprocess.run(["promtool", "check", "metrics"], input=get(f"http://{address_of(node)}/metrics"), check=True)
         queries = re.findall(r"cartwheel_\w+", (ROOT / "docker/alerts.yaml").read_text())
-        queries = [query for query in queries if not re.search("certificate|region|backup", query)]  # other tests have these
+        queries = [query for query in queries if not re.search("certificate|region|backup|full_in", query)]  # other tests have these
         subprocess.run(["promtool", "test", "rules", ROOT / "tests/process/alerts_test.yaml"], check=True)
         queries += [panel["targets"][0]["expr"] for panel in json.loads((ROOT / "docker/grafana.json").read_text())["panels"]]
         for query in queries:
