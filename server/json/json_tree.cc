@@ -70,7 +70,7 @@ class TreeBuilder {
  private:
   static constexpr size_t kOfItem = kMemberNameAt + kBesideJsonItem;
   static constexpr size_t kOfContainer = 2 * kOfItem;
-  static constexpr size_t kLongText = 64 * 1024;
+  static constexpr size_t kLongText = 64UL << 10;
 
   JsonTree& NextValue() {
     if (open_.empty()) return root_;
