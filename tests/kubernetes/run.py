@@ -38,7 +38,8 @@ def run(*words, check=True, **options):
 class Release:
     def __init__(self, options, name, values):
         self.options, self.namespace = options, f"cartwheel-test-{name}-{os.getpid()}"
-        self.values = {"image": options.image, "memory": "512Mi", "cpu": "50m", "storage.size": "1Gi", **values}
+        self.values = {"image": options.start_image or options.image, "memory": "512Mi", "cpu": "50m",
+                       "storage.size": "1Gi", **values}
 
     def kubectl(self, *words, **options):
         return run("kubectl", "--context", self.options.context, "-n", self.namespace, *words, **options)
@@ -189,6 +190,7 @@ class Trial:
         self.filled = FILLED
 
     def upgrade(self):
+        self.release.values["image"] = self.release.options.image
         self.release.apply(config="slowlog-max-len 77")
         self.release.await_pods(3)
         assert self.release.ask("DYN.CONFIG GET slowlog-max-len").split().count("77") == 3
@@ -320,6 +322,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--context", required=True, help="of kubectl")
     parser.add_argument("--image", required=True, help="that the nodes of this Kubernetes have, or can pull")
+    parser.add_argument("--from", dest="start_image", help="an earlier image, which the first upgrade replaces")
     parser.add_argument("--only", choices=kinds)
     options = parser.parse_args()
     has_lost = False
