@@ -117,6 +117,14 @@ class Alone(Case):
         self.assertRaisesRegex(redis.ResponseError, "several clusters", restore, self.lab.cartwheel(), "LATEST",
                                "FROM", str(self.location))
 
+    def test_two_histories_of_one_cluster_are_continued_by_one(self):
+        [node] = self.start(1)
+        away = self.location.rename(self.lab.directory / "away")
+        self.location.mkdir(exist_ok=True)
+        until(lambda: node("INCR", "n") and any(self.location.glob("histories/*.*")), 60)
+        shutil.copytree(away, self.location, dirs_exist_ok=True)
+        until(lambda: node("INCR", "n") and tool("--check-backup", self.location)[0] == 0, 60)
+
     def test_the_files_have_the_modes_that_the_umask_allows(self):
         self.addCleanup(os.umask, os.umask(0o007))
         self.start(1)

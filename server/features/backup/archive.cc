@@ -34,12 +34,17 @@ void Archive::Work(bool prunes, Now now) {
   for (StoreQueue* const queue : {&fulls_, &changes_, &pruning_}) queue->Work(now.monotonic_us);
 }
 
+std::vector<const History*> Archive::OwnCurrentEnds() const {
+  std::vector<const History*> ends = read_->OwnEnds(own_.All());
+  std::erase_if(ends, [this](const History* end) { return !read_->IsCurrent(end->id); });
+  return ends;
+}
+
 void Archive::TakeHistories() {
   const bool may_take_over = std::exchange(takes_over_, false);
   state_ = State::kRests;
   if (!read_) return void(open_error_ = read_.error());
-  std::vector<const History*> ends = read_->OwnEnds(own_.All());
-  std::erase_if(ends, [this](const History* end) { return !read_->IsCurrent(end->id); });
+  std::vector<const History*> ends = OwnCurrentEnds();
   const bool is_strange = ends.empty() && !read_->all().empty();
   // At the first look, a peer may not have told of its histories yet.
   if (std::exchange(has_seen_strangers_, is_strange) && is_strange && !may_take_over)
@@ -51,7 +56,7 @@ void Archive::TakeHistories() {
   open_error_.clear();
   if (is_strange) ends = read_->CurrentEnds();
   next_ = {.is_takeover = is_strange};
-  for (const History* const end : ends) next_.parents.emplace(end->id, end->last());
+  for (const History* const end : ends) next_.parents.insert(end->id);
   for (const auto& [id, history] : read_->all()) {
     if (is_strange || next_.parents.contains(id)) clock_.Hear(history.last(), now_);
   }
@@ -66,7 +71,7 @@ void Archive::TakeHistories() {
 
 // Its file is stored before any tip.
 void Archive::BeginHistory(int64_t first) {
-  if (history_.id != 0) next_ = {.parents = {{history_.id, history_.last()}}};
+  if (history_.id != 0) next_ = {.parents = {history_.id}};
   earlier_tip_ = last_tip();
   history_ = next_;
   history_.id = own_.AddNew();
@@ -90,8 +95,16 @@ void Archive::NoteQueued(const BackupName& name) {
   (name.is_full() ? fulls_ : changes_).Add({[](FileStore&) { return OrError<>(); }, 0, stored});
 }
 
-// Another cluster may have taken over, and the location may have been emptied. A listing that is
-// under way still finds the tip before this one.
+// Another cluster may have taken over, and the location may have been emptied. Or two nodes have
+// each begun a history when the office changed: then the next one continues both.
+bool Archive::MayGoOn() const {
+  return read_->IsCurrent(history_.id) &&
+         std::ranges::none_of(OwnCurrentEnds(), [this](const History* end) {
+           return end->id != history_.id && end->tip.newest != 0;
+         });
+}
+
+// A listing that is under way still finds the tip before this one.
 void Archive::Publish() {
   stored_.before_flush = std::max(stored_.before_flush, before_flush_);
   const auto write = [this, history = history_, tip = stored_](FileStore& store) -> OrError<> {
@@ -108,7 +121,8 @@ void Archive::Publish() {
   };
   changes_.Add({write, 0, [this, id = history_.id, tip = stored_] {
                   if (id != history_.id) return;
-                  read_->IsCurrent(id) ? void(history_.tip = tip) : Open(takes_over_);
+                  if (read_->IsCurrent(id)) history_.tip = tip;
+                  if (!MayGoOn()) Open(takes_over_);
                 }});
 }
 

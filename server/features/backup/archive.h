@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "server/features/backup/backup_files.h"
 #include "server/features/backup/backup_parts.h"
@@ -53,7 +54,9 @@ class Archive {
  private:
   enum class State : uint8_t { kClosed, kRests, kReads, kOpen };
 
+  std::vector<const History*> OwnCurrentEnds() const;
   void TakeHistories();
+  bool MayGoOn() const;
   void Publish();
   void Prune(Now now);
 

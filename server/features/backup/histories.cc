@@ -26,10 +26,7 @@ OrError<History> ReadHistory(FileStore& store, uint64_t id) {
   cluster::ByteReader in(content && *content ? std::string_view(**content) : "");
   history.first = static_cast<int64_t>(in.Varint());
   history.is_takeover = in.U8() != 0;
-  while (in.ok() && !in.empty()) {
-    const uint64_t parent = in.U64();
-    history.parents[parent] = static_cast<int64_t>(in.Varint());
-  }
+  while (in.ok() && !in.empty()) history.parents.insert(in.U64());
   if (in.ok()) return history;
   return History{.id = id,
                  .fault = content ? "the file " + history.file() + " is missing" : content.error()};
@@ -70,7 +67,7 @@ OrError<> History::Write(FileStore& store) const {
   std::string content;
   cluster::ByteWriter out(content);
   out.Varint(static_cast<uint64_t>(first)).U8(is_takeover ? 1 : 0);
-  for (const auto& [parent, last] : parents) out.U64(parent).Varint(static_cast<uint64_t>(last));
+  for (const uint64_t parent : parents) out.U64(parent);
   return WriteBackupFile(store, file(), content);
 }
 
@@ -160,7 +157,8 @@ Lineage Histories::LineageOf(uint64_t id) const {
     if (history == nullptr) continue;
     const auto [at, is_new] = lineage.try_emplace(next, last);
     at->second = std::max(at->second, last);
-    if (is_new) open.insert(open.end(), history->parents.begin(), history->parents.end());
+    if (!is_new) continue;
+    for (const uint64_t parent : history->parents) open.emplace_back(parent, history->first - 1);
   }
   return lineage;
 }

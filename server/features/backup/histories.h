@@ -1,8 +1,8 @@
 // The *histories* of a location. A history is one unbroken run of moments, which begins with a full
 // backup and has a folder of its own. A cluster begins one whenever none of its nodes knows the
 // changes since its last moment, as after a restart of all. So a copy of a cluster never writes
-// into the history of the original. A history *continues* its parents, each from a certain moment
-// on.
+// into the history of the original. A history *continues* its parents: it has those of their
+// moments that come before its own first one, whenever their files were stored.
 //
 //   histories/ID         its parents, and whether it is a takeover
 //   histories/ID.TIP     an empty file, whose name says how far the history is stored
@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -43,7 +44,7 @@ struct History {
   uint64_t id = 0;
   int64_t first = 0;  // no moment of it has a smaller number
   bool is_takeover = false;
-  Lineage parents{};
+  std::set<uint64_t> parents{};
   bool is_flat = false;
   HistoryTip tip{};
   std::vector<std::string> tip_files{};  // the oldest first

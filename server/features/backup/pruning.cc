@@ -123,9 +123,8 @@ OrError<> Pruner::DeleteHistory(const History& history) {
   for (const char* const kind : {"full/", "changes/", ""}) {
     if (!history.is_flat || *kind != '\0') std::ignore = store_.Delete(history.folder() + kind);
   }
-  const bool has_parent = std::ranges::any_of(history.parents, [this](const auto& parent) {
-    return histories_.Find(parent.first) != nullptr;
-  });
+  const bool has_parent = std::ranges::any_of(
+      history.parents, [this](uint64_t parent) { return histories_.Find(parent) != nullptr; });
   return has_parent ? OrError<>() : store_.Delete(history.file());
 }
 

@@ -1,6 +1,7 @@
 #include "server/features/backup/catalog.h"
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,7 +39,7 @@ class BackupFiles : public testing::Test {
     EXPECT_TRUE(store_->Put(History{.id = history}.FileOf(tip), ""));
   }
   // Adds a history that has one full backup.
-  void Continue(uint64_t id, Lineage parents, int64_t number, bool is_takeover = false) {
+  void Continue(uint64_t id, std::set<uint64_t> parents, int64_t number, bool is_takeover = false) {
     Begin({id, number, is_takeover, std::move(parents)}, {number, number, number, number, 0});
     Write(Name(number, 0, {}, id).Text());
   }
@@ -92,7 +93,7 @@ TEST_F(BackupFiles, NoEarlierFlushStandsInForAMissingOne) {
 }
 
 TEST_F(BackupFiles, AnUnfinishedFullBackupIsNoDamage) {
-  Begin({.id = 3, .first = 70, .parents = {{1, 60}}}, {});
+  Begin({.id = 3, .first = 70, .parents = {1}}, {});
   for (const std::string& name : {Name(70, 0, {}, 3).OfPart(1), Name(80, 70, {}, 3).Text()})
     Write(name);
   EXPECT_THAT(Catalog::Read(*store_, {.named = 3})->Faults(), IsEmpty());
@@ -123,20 +124,28 @@ TEST_F(BackupFiles, EachFlippedByteAndAnotherNameAreNoticed) {
 // ---- histories
 
 TEST_F(BackupFiles, AHistoryHasTheMomentsOfItsParentUpToItsOwnBeginning) {
-  Continue(3, {{1, 30}}, 35, /*is_takeover=*/true);
+  Continue(3, {1}, 35, /*is_takeover=*/true);
   EXPECT_EQ(ChainFor({kLatest}), "35 ") << "the former cluster has written 60 too late";
   EXPECT_EQ(ChainFor({kAt, 34}), "10 20 30 ");
   EXPECT_EQ(ChainFor({kLatest}, {.own = {1}}), "40 50 60 ");
 }
 
 TEST_F(BackupFiles, ANewClusterIsToldToChooseBetweenAnOriginalAndItsCopy) {
-  Continue(3, {{1, 60}}, 70);
+  Continue(3, {1}, 70);
   EXPECT_EQ(ChainFor({kLatest}), "70 ");
   SetTip(1, {80, 80, 40, 40, 50});
   Write(Name(80, 60).Text());
   EXPECT_THAT(ChainFor({kLatest}), HasSubstr("add HISTORY and one of: 0000000000000001 up to"));
   EXPECT_EQ(ChainFor({kLatest}, {.named = 1}), "40 50 60 80 ");
   EXPECT_EQ(ChainFor({kLatest}, {.own = {1, 3}}), "70 ");
+}
+
+TEST_F(BackupFiles, AFileThatAFormerWriterStoresLateIsNoSignOfAnotherCluster) {
+  Continue(3, {1}, 70);
+  Write(Name(65, 60, Occasion::kFlush).Text());
+  SetTip(1, {65, 65, 40, 40, 65});
+  EXPECT_EQ(ChainFor({kLatest}), "70 ");
+  EXPECT_EQ(ChainFor({kBeforeFlush}), "40 50 60 65 ");
 }
 
 TEST_F(BackupFiles, ALocationThatIsBehindTheWriterIsRefused) {
@@ -165,10 +174,10 @@ TEST_F(BackupFiles, NoBackupIsPrunedInFavourOfABrokenOne) {
 }
 
 TEST_F(BackupFiles, PruningTakesAParentOnlyIfNoOtherClusterGoesOnWithIt) {
-  Continue(3, {{1, 50}}, 70);
-  EXPECT_EQ(PruneBackups(*store_, 3, {1000, 1000}), 70);
+  Continue(3, {1}, 55);
+  EXPECT_EQ(PruneBackups(*store_, 3, {1000, 1000}), 55);
   EXPECT_EQ(ChainFor({kAt, 39}, {.named = 1}), "10 20 30 ");
-  Continue(5, {{1, 60}, {3, 70}}, 90, /*is_takeover=*/true);
+  Continue(5, {1, 3}, 90, /*is_takeover=*/true);
   for (int i = 0; i < 2; ++i) EXPECT_EQ(PruneBackups(*store_, 5, {1000, 1000}), 90);
   EXPECT_EQ(Histories::Read(*store_)->all().size(), 1U);
   EXPECT_FALSE(std::filesystem::exists(directory_ / names_[0].folder));
