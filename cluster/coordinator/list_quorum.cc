@@ -26,8 +26,7 @@ Partition PartitionAt(ScanPlace place) {
 
 }  // namespace
 
-size_t ShareOfPage(const Ring& ring, size_t count) {
-  const size_t members = ring.near().size();
+size_t ShareOfPage(const Ring& ring, size_t members, size_t count) {
   return (count * ring.copies() + members - 1) / members;
 }
 
@@ -107,7 +106,6 @@ void ListQuorum::Advance() {
     return;
   }
   Unite();
-  database_keys_ = EstimateKeys();
   outcome_ = ReadOutcome{.degraded = std::ranges::any_of(asked_, [](const Asked& asked) {
                            return asked.answer && !asked.answer->complete;
                          })};

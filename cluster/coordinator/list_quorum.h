@@ -1,9 +1,9 @@
 // Collects one *page* of a listing of keys, such as one reply to SCAN, at the client's gateway.
-// Each reachable member lists its keys from the same position on, and this class unites the lists.
+// Each asked member lists its keys from the same position on, and this class unites the lists.
 //
-// All members are asked, rather than R of each partition. So a page takes one round trip whatever
-// the ring looks like, and stand-ins answer too without being chosen. Each member lists only its
-// share of the wanted number of keys, so that the united page has about that number.
+// All members are asked, or all owners of the range, rather than R of each partition. So a page
+// takes one round trip whatever the ring looks like. Each member lists only its share of the wanted
+// number of keys, so that the united page has about that number.
 //
 // Replicas may differ. A key exists for certain if all complete owners that have answered list it,
 // and these are at least R. The caller checks any other key with a read, which also repairs it.
@@ -27,8 +27,9 @@
 
 namespace cartwheel::cluster {
 
-// Returns how many keys each member has to list, so that the united page has about `count` keys.
-size_t ShareOfPage(const Ring& ring, size_t count);
+// Returns how many keys each of so many `members` has to list, so that the united page has about
+// `count` keys.
+size_t ShareOfPage(const Ring& ring, size_t members, size_t count);
 
 class ListQuorum {
  public:
@@ -80,7 +81,7 @@ class ListQuorum {
   // Returns an estimate of the number of keys in the database. It is the sum of the key counts of
   // the nodes that do not rebuild, scaled by how many partitions these nodes own. The number is
   // exact if the replicas are equal and all nodes answer.
-  uint64_t database_keys() const { return database_keys_; }
+  uint64_t EstimateKeys() const;
   // Whether that number needs no scaling, since each partition is in as many complete answers.
   bool CoversEvenly() const;
   // Whether the count of each answer has every acknowledged key.
@@ -97,7 +98,6 @@ class ListQuorum {
   std::optional<ReadOutcome> TooFew() const;
   void Unite();
   bool AllOwnersList(Partition partition, std::span<const NodeId> listed_by) const;
-  uint64_t EstimateKeys() const;
 
   const Ring& ring_;
   Levels asked_for_;
@@ -112,7 +112,6 @@ class ListQuorum {
   std::optional<ReadOutcome> outcome_;
   std::vector<Key> keys_;
   ScanPlace next_;
-  uint64_t database_keys_ = 0;
 };
 
 }  // namespace cartwheel::cluster

@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "cluster/base/slot.h"
 
 namespace cartwheel::cluster {
 namespace {
+
+constexpr uint64_t kMostKeys = 65'536;  // of a page
 
 // A stand-in and a former owner count such records too.
 bool HasRecordsOfOthers(Replica& store) {
@@ -25,16 +28,19 @@ bool HasRecordsOfOthers(Replica& store) {
 }  // namespace
 
 RequestId Listings::Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
-                          const Levels& levels, Time now) {
+                          const Levels& levels, ListedBy by, Time now) {
   const RequestId id = context_.numbers.Take();
-  const ListKeys question{.database = database,
-                          .from = from,
-                          .until = until,
-                          .count = ShareOfPage(context_.ring, count)};
-  ListQuorum quorum(context_.ring, HealthyNear(), levels, from, until, options_, now.monotonic_us);
-  Request& request = table_.Add(id, std::make_unique<Request>(std::move(quorum), question));
+  count = std::min(count, kMostKeys);
+  if (by == ListedBy::kNextOwners)
+    until = std::min(until, ProbableEndOfPage(database, from, count));
+  ListKeys question{.database = database, .from = from, .until = until};
+  const std::vector<NodeId> listers = Listers(question, by);
+  question.count =
+      ShareOfPage(context_.ring, std::max(listers.size(), context_.ring.copies()), count);
+  ListQuorum quorum(context_.ring, listers, levels, from, until, options_, now.monotonic_us);
+  Request& request = table_.Add(id, std::make_unique<Request>(std::move(quorum), question, by));
   request.epoch = EpochOf(question);
-  Ask(request, now);
+  Ask(request, listers, now);
   return id;
 }
 
@@ -46,10 +52,29 @@ std::optional<ListDone> Listings::TakeDone() {
                   &request->quorum};
 }
 
-std::vector<NodeId> Listings::HealthyNear() const {
-  std::vector<NodeId> healthy = routing_.Healthy();
-  std::erase_if(healthy, [this](NodeId node) { return !context_.ring.IsNear(node); });
-  return healthy;
+// It takes the other partitions to have as many keys as those of this node, and allows for half.
+ScanPlace Listings::ProbableEndOfPage(Database database, ScanPlace from, size_t count) const {
+  constexpr ScanPlace kPlacesOfPartition = kEndPlace / kPartitions;
+  const uint64_t own_keys = context_.store.counts(database).keys;
+  if (own_keys == 0) return kEndPlace;
+  const uint64_t own_partitions =
+      kPartitions * context_.ring.copies() / context_.ring.near().size();
+  const uint64_t further = std::min<uint64_t>(2 * count * own_partitions / own_keys, kPartitions);
+  return (from / kPlacesOfPartition + 1 + further) * kPlacesOfPartition;
+}
+
+std::vector<NodeId> Listings::Listers(const ListKeys& question, ListedBy by) const {
+  const auto partitions = std::views::iota(size_t{PartitionOf(SlotAt(question.from))},
+                                           size_t{PartitionOf(SlotAt(question.until - 1))} + 1);
+  std::vector<NodeId> listers = routing_.Healthy();
+  std::erase_if(listers, [&](NodeId node) {
+    const auto owns = [&](size_t at) {
+      return context_.ring.Owns(node, static_cast<Partition>(at));
+    };
+    return !context_.ring.IsNear(node) ||
+           (by == ListedBy::kNextOwners && std::ranges::none_of(partitions, owns));
+  });
+  return listers;
 }
 
 // Returns the largest epoch among the partitions that the question covers.
@@ -61,10 +86,10 @@ uint64_t Listings::EpochOf(const ListKeys& question) const {
   return epoch;
 }
 
-void Listings::Ask(Request& request, Time now) {
+void Listings::Ask(Request& request, std::span<const NodeId> listers, Time now) {
   request.question.id = request.wire_id();
   request.question.epoch = request.epoch;
-  for (const NodeId node : HealthyNear()) {
+  for (const NodeId node : listers) {
     if (node == context_.self) {
       if (context_.turn.has_staged()) listed_in_turn_.push_back(request.id);
       request.quorum.Answered(node, Answer(request.question, now), now.monotonic_us);
@@ -76,7 +101,6 @@ void Listings::Ask(Request& request, Time now) {
 }
 
 ListQuorum::Answer Listings::Answer(const ListKeys& asked, Time now) const {
-  constexpr uint64_t kMostKeys = 65'536;
   Replica& store = context_.store;
   ListQuorum::Answer answer;
   answer.page = store.List(asked.database, asked.from, asked.until,
@@ -158,8 +182,9 @@ void Listings::Restart(Request& request, Time now) {
   }
   ++context_.statistics.restarted;
   request.BeginAttempt(EpochOf(request.question));
-  request.quorum.Restart(HealthyNear());
-  Ask(request, now);
+  const std::vector<NodeId> listers = Listers(request.question, request.by);
+  request.quorum.Restart(listers);
+  Ask(request, listers, now);
 }
 
 void Listings::OnTime(Time now) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "cluster/coordinator/epoch_gate.h"
@@ -21,6 +22,12 @@ struct ListDone {
   const ListQuorum* list = nullptr;  // the listed keys; valid until the next Node::NextEvent
 };
 
+// Whom a listing asks. Stand-ins and former owners can have keys that the owners lack.
+enum class ListedBy : uint8_t {
+  kAllMembers,
+  kNextOwners,  // those of the partitions in which the page probably lies; it ends with these
+};
+
 class Listings {
  public:
   // Everything that the arguments refer to must outlive this object.
@@ -30,7 +37,7 @@ class Listings {
 
   // Begins a listing. Node::BeginList describes the arguments.
   RequestId Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
-                  const Levels& levels, Time now);
+                  const Levels& levels, ListedBy by, Time now);
   std::optional<ListDone> TakeDone();
   size_t size() const { return table_.size(); }
 
@@ -45,20 +52,22 @@ class Listings {
 
  private:
   struct Request : RequestHead {
-    Request(ListQuorum its_quorum, const ListKeys& its_question)
-        : quorum(std::move(its_quorum)), question(its_question) {}
+    Request(ListQuorum its_quorum, const ListKeys& its_question, ListedBy its_listers)
+        : quorum(std::move(its_quorum)), question(its_question), by(its_listers) {}
     bool IsOver() const { return failed || quorum.IsOver(); }
 
     ListQuorum quorum;
     ListKeys question;
+    ListedBy by;
     // Set if this node's own answer showed changes whose commit failed, or if this node is no
     // longer in a cluster.
     bool failed = false;
   };
 
-  std::vector<NodeId> HealthyNear() const;
+  ScanPlace ProbableEndOfPage(Database database, ScanPlace from, size_t count) const;
+  std::vector<NodeId> Listers(const ListKeys& question, ListedBy by) const;
   uint64_t EpochOf(const ListKeys& question) const;
-  void Ask(Request& request, Time now);
+  void Ask(Request& request, std::span<const NodeId> listers, Time now);
   ListQuorum::Answer Answer(const ListKeys& asked, Time now) const;
   void Pump(Request& request);
   void Restart(Request& request, Time now);

@@ -114,9 +114,10 @@ std::expected<RequestId, std::variant<WriteOutcome, Node::Busy>> Node::BeginWrit
 }
 
 std::optional<RequestId> Node::BeginList(Database database, ScanPlace from, ScanPlace until,
-                                         size_t count, const Levels& levels, Time now) {
+                                         size_t count, const Levels& levels, ListedBy by,
+                                         Time now) {
   if (is_busy()) return std::nullopt;
-  return listings_.Begin(database, from, until, count, levels, now);
+  return listings_.Begin(database, from, until, count, levels, by, now);
 }
 
 std::optional<RequestId> Node::BeginWait(const OwnWrites& writes, const CopiesWait::Terms& terms,

@@ -136,7 +136,7 @@ class Node {
   // Begins to list about `count` keys of a database, from the position `from` up to, but not
   // including, `until`. The result also estimates how many keys the whole database has.
   std::optional<RequestId> BeginList(Database database, ScanPlace from, ScanPlace until,
-                                     size_t count, const Levels& levels, Time now);
+                                     size_t count, const Levels& levels, ListedBy by, Time now);
   // Begins a WAIT or WAITAOF, which ends when enough owners hold `writes`, or its time is over.
   std::optional<RequestId> BeginWait(const OwnWrites& writes, const CopiesWait::Terms& terms,
                                      Time now);

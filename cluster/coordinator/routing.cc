@@ -1,6 +1,7 @@
 #include "cluster/coordinator/routing.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/base/slot.h"
 
@@ -47,14 +48,16 @@ NodeId Routing::NearestOwnerOf(const KeyRef& ref, bool writes) const {
 
 // Each node has its own order of its peers, as in the rounds of a tournament. So most reads of a
 // gateway go to a few peers, which also ask it in turn: questions and replies share their packets.
+// Those of its own zone come first. With as many zones as copies, they have all keys.
 void Routing::SortForReads(TeamId& owners) const {
   const std::span<const NodeId> all = ring_.near();
   const auto index_of = [all](NodeId node) {
     return std::ranges::lower_bound(all, node) - all.begin();
   };
   const NodeId first = all[(std::ssize(all) - index_of(self_)) % std::ssize(all)];
-  std::ranges::sort(owners, {}, [first](NodeId node) {
-    return static_cast<uint64_t>(node) - static_cast<uint64_t>(first);  // wraps around
+  std::ranges::sort(owners, {}, [this, first](NodeId node) {
+    return std::pair(!ring_.IsInOwnZone(node),
+                     static_cast<uint64_t>(node) - static_cast<uint64_t>(first));  // wraps around
   });
 }
 

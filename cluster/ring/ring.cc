@@ -124,6 +124,13 @@ Ring::Ring(std::vector<Member> members, const OwnerTable& owners, std::span<cons
   for (Partition partition = 0; partition < kPartitions && has_regions(); ++partition)
     near.insert(HoldersOf(partition).begin(), HoldersOf(partition).end());
   near_.assign(near.begin(), near.end());
+  if (const auto self = std::ranges::find(members_, viewpoint.self, &Member::node);
+      self != members_.end() && !self->zone.empty()) {
+    for (const Member& member : members_) {
+      if (member.zone == self->zone && member.region == self->region)
+        own_zone_.push_back(member.node);
+    }
+  }
   FindTeams(owners, move_of, filter);
 }
 

@@ -13,6 +13,7 @@
 // are those that this node's region uses (region_filter.h), unless a function says otherwise.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <boost/container/small_vector.hpp>
 #include <cstddef>
@@ -170,6 +171,8 @@ class Ring {
   TeamId TeamIn(Partition partition, uint8_t quorum) const;
 
   bool IsGone(NodeId node) const;
+  // Whether the member has the zone and the region of the viewpoint's node.
+  bool IsInOwnZone(NodeId node) const { return std::ranges::contains(own_zone_, node); }
 
   // --- Regions
 
@@ -233,6 +236,7 @@ class Ring {
   size_t home_ = 0;
   size_t former_ = 0;  // the index of the previous home while the home is changing; else home_
   std::vector<NodeId> near_;
+  std::vector<NodeId> own_zone_;  // empty if this node has no zone
   // For each partition, the result of FarHoldersOf; empty if there is only one region.
   std::vector<std::vector<NodeId>> far_;
 };

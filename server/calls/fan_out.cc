@@ -106,8 +106,12 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
     const auto majority = static_cast<uint8_t>(cluster::MajorityOf(node_.ring().copies()));
     levels.pr = std::max(levels.pr, majority);
   }
+  // While no member has hints or misses another, the owners have all keys.
+  const bool owners_suffice = walk.walk.request().kind == WalkKind::kScan && IsExact(walk) &&
+                              node_.standings().has_nothing_to_say();
+  const auto by = owners_suffice ? cluster::ListedBy::kNextOwners : cluster::ListedBy::kAllMembers;
   const auto request =
-      node_.BeginList(list.database, list.from, list.until, list.count, levels, now);
+      node_.BeginList(list.database, list.from, list.until, list.count, levels, by, now);
   if (!request) return Go(id, walk.walk.Failed(ErrorReply(kTooManyRequests)), now);
   listings_.emplace(*request, id);
 }
@@ -143,7 +147,7 @@ void FanOut::On(const cluster::ListDone& done, cluster::Time now) {
   walk.parts.uncommitted = node_.has_staged() || executor_.uncommitted();
   KeyspaceWalk::Page page{.keys = done.list->keys(),
                           .next = done.list->next(),
-                          .database_keys = done.list->database_keys(),
+                          .database_keys = walk.list.count == 0 ? done.list->EstimateKeys() : 0,
                           .is_estimate = is_estimate};
   if (walk.walk.request().follows_flush) page = {.keys = {}, .next = walk.list.until};
   for (const auto& [key, is_created] : walk.unwritten)

@@ -51,7 +51,7 @@ class KeyspaceWalk {
   using Step = std::variant<List, Ask, DeleteAll, Done>;
 
   // The result of a List step: the keys that were found, the place at which the next page begins,
-  // and the number of keys in the whole database.
+  // and, if the step only counts, the number of keys in the whole database.
   struct Page {
     std::vector<cluster::ListQuorum::Key> keys;
     cluster::ScanPlace next = 0;

@@ -24,12 +24,14 @@ class ClusterTester {
  public:
   explicit ClusterTester(size_t nodes, const cluster::Levels& levels = {},
                          const Config& config = ServerTester::InMemory(),
-                         const std::vector<ClientAddress>& addresses = {}) {
+                         const std::vector<ClientAddress>& addresses = {}, size_t zones = 0) {
     options_.cluster_id = 1;
     options_.levels = levels;
     options_.rpc_timeout_us = config.dyn_rpc_timeout * 1000;
     options_.deadline_us = config.dyn_deadline * 1000;
-    for (size_t i = 0; i < nodes; ++i) options_.members.push_back({.node = IdOf(i), .zone = ""});
+    for (size_t i = 0; i < nodes; ++i)
+      options_.members.push_back(
+          {.node = IdOf(i), .zone = zones == 0 ? "" : std::to_string(i % zones)});
     for (size_t i = 0; i < nodes; ++i) {
       options_.self = IdOf(i);
       if (i < addresses.size()) options_.client_address = addresses[i];

@@ -64,7 +64,7 @@ TEST_F(ListQuorumTest, EverybodyIsWaitedForAndTheirKeysAreOneListInStoreOrder) {
   std::ranges::sort(keys, {}, [](const Key& key) { return PlaceOfKey(key.key); });
   EXPECT_EQ(list.keys(), keys);
   EXPECT_EQ(list.next(), kEndPlace);
-  EXPECT_EQ(list.database_keys(), 3U);
+  EXPECT_EQ(list.EstimateKeys(), 3U);
 }
 
 TEST_F(ListQuorumTest, WhatOneOwnerLacksHasToBeReadAndWhatAStandInLacksNot) {
@@ -80,7 +80,7 @@ TEST_F(ListQuorumTest, WhatOneOwnerLacksHasToBeReadAndWhatAStandInLacksNot) {
     agree.Answered(NodeId{id}, five_.Owns(NodeId{id}, partition) ? Has({"k"}) : Has({}), kStart);
   }
   EXPECT_THAT(agree.keys(), ElementsAre(Key{"k", true}));
-  EXPECT_EQ(agree.database_keys(), 1U);
+  EXPECT_EQ(agree.EstimateKeys(), 1U);
 }
 
 TEST_F(ListQuorumTest, FewerThanROwnersDoNotSettleAKey) {
@@ -125,7 +125,7 @@ TEST_F(ListQuorumTest, WhoRebuildsSettlesNothingAndIsNotCounted) {
   list.Answered(NodeId{2}, Has({"k", "l"}), kStart);
   list.Answered(NodeId{3}, Has({"k", "l"}), kStart);
   EXPECT_TRUE(list.outcome()->degraded);
-  EXPECT_EQ(list.database_keys(), 2U);
+  EXPECT_EQ(list.EstimateKeys(), 2U);
   for (const Key& key : list.keys()) EXPECT_EQ(key.agreed, key.key != "old") << key.key;
   EXPECT_EQ(list.keys().size(), 3U);
 }
@@ -188,7 +188,7 @@ TEST_F(ListQuorumTest, KeysWhoseOwnersAreAllLostAreNotCounted) {
     list.Answered(NodeId{id}, answer, kStart);
   }
   ASSERT_TRUE(list.IsOver());
-  EXPECT_NEAR(static_cast<double>(list.database_keys()), 800, 3);
+  EXPECT_NEAR(static_cast<double>(list.EstimateKeys()), 800, 3);
 }
 
 TEST_F(ListQuorumTest, SilentOnesAreWaitedForUntilTheTimeout) {
@@ -237,14 +237,15 @@ TEST_F(ListQuorumTest, TheNumberOfKeysIsThatOfTheClusterNotOfTheCopies) {
     answer.database_keys = 600;
     list.Answered(NodeId{id}, answer, kStart);
   }
-  EXPECT_EQ(list.database_keys(), 1000U);
+  EXPECT_EQ(list.EstimateKeys(), 1000U);
 }
 
 TEST(ShareOfPage, IsSoMuchThatTogetherTheyComeToTheCount) {
-  EXPECT_EQ(ShareOfPage(RingOf(3), 10), 10U);
-  EXPECT_EQ(ShareOfPage(RingOf(5), 10), 6U);
-  EXPECT_EQ(ShareOfPage(RingOf(5), 1), 1U);
-  EXPECT_EQ(ShareOfPage(RingOf(5), 0), 0U);
+  EXPECT_EQ(ShareOfPage(RingOf(3), 3, 10), 10U);
+  EXPECT_EQ(ShareOfPage(RingOf(5), 5, 10), 6U);
+  EXPECT_EQ(ShareOfPage(RingOf(5), 3, 10), 10U);
+  EXPECT_EQ(ShareOfPage(RingOf(5), 5, 1), 1U);
+  EXPECT_EQ(ShareOfPage(RingOf(5), 5, 0), 0U);
 }
 
 }  // namespace

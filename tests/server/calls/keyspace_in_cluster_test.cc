@@ -1,5 +1,6 @@
 // The commands on the whole keyspace as clients of a cluster see them.
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -65,6 +66,24 @@ TEST(KeyspaceInCluster, EveryNodeListsTheKeysOfAll) {
   EXPECT_EQ(Keys(cluster, 3, "KEYS key5*").size(), 11U);
   EXPECT_EQ(Scan(cluster, 3, "MATCH key5* COUNT 3").size(), 11U);
   EXPECT_EQ(Scan(cluster, 3, "TYPE hash").size(), 0U);
+}
+
+TEST(KeyspaceInCluster, AScanOfManyKeysWaitsOnlyForTheOwnersOfItsPage) {
+  ClusterTester cluster(9);
+  const auto keys = KeysOf(6000);
+  Fill(cluster, 9, keys);
+  const std::string first = cluster.Ask(0, "reader", "SCAN 0 COUNT 1").elements[1].elements[0].text;
+  const std::vector<size_t> nodes = cluster.NodesFor(first);
+  for (const size_t other : nodes | std::views::drop(4)) cluster.Stall(other);
+  cluster.at(nodes[3]).Receive("reader", "SCAN 0 COUNT 1\r\n");
+  cluster.Settle();
+  EXPECT_THAT(cluster.at(nodes[3]).Take("reader"), testing::HasSubstr(first));
+  for (const size_t other : nodes | std::views::drop(4)) cluster.Resume(other);
+  const std::vector<std::string> all(keys.begin(), keys.end());
+  for (const char* const count : {"COUNT 1", "COUNT 10", "COUNT 500", "COUNT 9223372036854775807"})
+    EXPECT_EQ(Scan(cluster, nodes[3], count), all) << count;
+  cluster.CutOff(nodes[0]);
+  EXPECT_EQ(Scan(cluster, nodes[3], "COUNT 10"), all);
 }
 
 TEST(KeyspaceInCluster, AnEmptyOneHasNone) {

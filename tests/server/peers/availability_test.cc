@@ -11,6 +11,21 @@ using testing::HasSubstr;
 
 constexpr int64_t kMillisecond = 1'000;
 
+TEST(Zones, AReadStaysInTheZoneOfItsGatewayWhileAnOwnerIsUpThere) {
+  ClusterTester cluster(6, {}, ServerTester::InMemory(), {}, /*zones=*/3);
+  const cluster::Routing& routing = cluster.at(0).server().parts().member.node().routing();
+  std::string of_neighbour;
+  for (char letter = 'a'; letter <= 'z'; ++letter) {
+    const std::string key(1, letter);
+    const cluster::NodeId reader = routing.ReaderOf({0, key});
+    EXPECT_THAT(reader, testing::AnyOf(ClusterTester::IdOf(0), ClusterTester::IdOf(3))) << key;
+    if (reader == ClusterTester::IdOf(3)) of_neighbour = key;
+  }
+  ASSERT_EQ(cluster.Run(0, "SET " + of_neighbour + " v"), "OK");
+  cluster.CutOff(3);
+  EXPECT_EQ(cluster.Run(0, "GET " + of_neighbour), "\"v\"");
+}
+
 // Five nodes. The first owner of "k" has started anew, and is linked with the gateway alone.
 class Starting : public testing::Test {
  protected:
