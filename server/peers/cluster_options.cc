@@ -5,11 +5,11 @@
 namespace cartwheel::server {
 
 cluster::Ring RingOf(const ClusterOptions& options, const cluster::Ring* before) {
-  if (!options.owners.nodes.empty()) {
-    return {options.members, options.owners, options.moves,
-            options.epochs,  before,         {options.self, options.home, options.former_home}};
-  }
-  return {options.members, cluster::RotatedTable(options.members, options.levels.n)};
+  const cluster::Viewpoint viewpoint{options.self, options.home, options.former_home};
+  if (!options.owners.nodes.empty())
+    return {options.members, options.owners, options.moves, options.epochs, before, viewpoint};
+  const cluster::OwnerTable owners = cluster::RotatedTable(options.members, options.levels.n);
+  return {options.members, owners, {}, {}, nullptr, viewpoint};
 }
 
 cluster::Ownership OwnershipOf(const ClusterOptions& options, const cluster::Ring& ring) {
