@@ -123,6 +123,7 @@ class Alone(Case):
         self.location.mkdir(exist_ok=True)
         until(lambda: node("INCR", "n") and any(self.location.glob("histories/*.*")), 60)
         shutil.copytree(away, self.location, dirs_exist_ok=True)
+        self.assertEqual(node("DYN.BACKUP", "NOW"), b"OK")
         until(lambda: node("INCR", "n") and tool("--check-backup", self.location)[0] == 0, 60)
 
     def test_the_files_have_the_modes_that_the_umask_allows(self):

@@ -12,6 +12,7 @@ namespace cartwheel::server {
 
 void Archive::Open(bool takes_over) {
   takes_over_ = takes_over;
+  is_forked_ = false;
   open_error_.clear();
   open_at_us_ = 0;
   if (state_ != State::kReads) state_ = State::kRests;
@@ -95,16 +96,8 @@ void Archive::NoteQueued(const BackupName& name) {
   (name.is_full() ? fulls_ : changes_).Add({[](FileStore&) { return OrError<>(); }, 0, stored});
 }
 
-// Another cluster may have taken over, and the location may have been emptied. Or two nodes have
-// each begun a history when the office changed: then the next one continues both.
-bool Archive::MayGoOn() const {
-  return read_->IsCurrent(history_.id) &&
-         std::ranges::none_of(OwnCurrentEnds(), [this](const History* end) {
-           return end->id != history_.id && end->tip.newest != 0;
-         });
-}
-
-// A listing that is under way still finds the tip before this one.
+// Another cluster may have taken over, and the location may have been emptied. A listing that is
+// under way still finds the tip before this one.
 void Archive::Publish() {
   stored_.before_flush = std::max(stored_.before_flush, before_flush_);
   const auto write = [this, history = history_, tip = stored_](FileStore& store) -> OrError<> {
@@ -121,8 +114,11 @@ void Archive::Publish() {
   };
   changes_.Add({write, 0, [this, id = history_.id, tip = stored_] {
                   if (id != history_.id) return;
-                  if (read_->IsCurrent(id)) history_.tip = tip;
-                  if (!MayGoOn()) Open(takes_over_);
+                  if (!read_->IsCurrent(id)) return Open(takes_over_);
+                  history_.tip = tip;
+                  is_forked_ = std::ranges::any_of(OwnCurrentEnds(), [id](const History* end) {
+                    return end->id != id && end->tip.newest != 0;
+                  });
                 }});
 }
 

@@ -44,6 +44,9 @@ class Archive {
   // The tip gets this moment together with the next file.
   void SetBeforeFlush(int64_t moment) { before_flush_ = moment; }
 
+  // Whether another node has begun a history beside this one, as can happen when the office
+  // changes. After the next Open, a new history continues both.
+  bool is_forked() const { return is_forked_; }
   bool lacks_full() const { return lacks_full_; }
   bool is_storing() const { return !changes_.empty() || !fulls_.empty(); }
   uint64_t waiting_bytes() const { return changes_.bytes() + fulls_.bytes(); }
@@ -56,7 +59,6 @@ class Archive {
 
   std::vector<const History*> OwnCurrentEnds() const;
   void TakeHistories();
-  bool MayGoOn() const;
   void Publish();
   void Prune(Now now);
 
@@ -73,6 +75,7 @@ class Archive {
   HistoryTip stored_;  // the newest files, which the tip is going to name
   int64_t before_flush_ = 0;
   bool lacks_full_ = false;
+  bool is_forked_ = false;
   int64_t open_at_us_ = 0;
   int64_t prune_at_us_ = 0;
   std::string open_error_;

@@ -26,6 +26,8 @@ void BackupWriter::SetInOffice(bool is_in_office) {
 
 int64_t BackupWriter::Work(Now now) {
   mailbox_.Take();
+  const bool is_idle = rounds_.empty() && !full_ && askers_.empty() && !archive_.is_storing();
+  if (is_in_office_ && is_idle && archive_.is_forked()) archive_.Open(/*takes_over=*/false);
   if (chain_ && (!archive_.is_open() || (!is_in_office_ && rounds_.empty()))) {
     if (full_ || !archive_.is_open()) Answer(&Asker::is_served, kWriterHasChanged);
     DropFull();
