@@ -25,7 +25,7 @@ int64_t BackupOffice::Work(Now now) {
   is_writer_ = is_on && WriterOfBackups(parts_.member) == parts_.member.self();
   if (is_writer_ && writer_ == nullptr)
     writer_ = std::make_unique<BackupWriter>(parts_, *own_, clock_);
-  if (writer_ != nullptr) writer_->SetInOffice(is_writer_);
+  if (writer_ != nullptr) writer_->SetInOffice(is_writer_, now);
   ReadLetters(now);
   if (is_on && !is_writer_ && stored_.newest != 0) {
     if (probe_ == nullptr) probe_ = std::make_unique<LocationProbe>(parts_);

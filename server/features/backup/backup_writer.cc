@@ -19,9 +19,12 @@ constexpr const char* kWriterHasChanged = "the writer of the backups has changed
 BackupWriter::BackupWriter(const BackupParts& parts, OwnHistories& own, MomentClock& clock)
     : parts_(parts), clock_(clock), mailbox_(parts.moments.post()), archive_(parts, own, clock) {}
 
-void BackupWriter::SetInOffice(bool is_in_office) {
-  if (!std::exchange(is_in_office_, is_in_office) && is_in_office)
-    archive_.Open(/*takes_over=*/false);
+// While a cluster starts, several nodes may briefly take themselves for the writer. Each would
+// begin a history.
+void BackupWriter::SetInOffice(bool is_in_office, Now now) {
+  if (std::exchange(is_in_office_, is_in_office) || !is_in_office) return;
+  if (parts_.member.has_peers()) settled_us_ = now.monotonic_us + kMomentPeriodUs / 2;
+  archive_.Open(/*takes_over=*/false);
 }
 
 int64_t BackupWriter::Work(Now now) {
@@ -101,6 +104,7 @@ void BackupWriter::AnswerReaders() {
 // flushes. A moment before the end of a history's first full backup cannot be restored.
 void BackupWriter::BeginRound(Now now) {
   constexpr size_t kMostRounds = 8;
+  if (now.monotonic_us < settled_us_ && askers_.empty()) return;
   const bool may_begin_full =
       !full_ && archive_.fulls().empty() && std::ranges::none_of(askers_, &Asker::is_served);
   const auto can_be_served = [&](const Asker& asker) {

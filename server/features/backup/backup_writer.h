@@ -21,7 +21,7 @@ class BackupWriter {
   BackupWriter(const BackupParts& parts, OwnHistories& own, MomentClock& clock);
 
   // A node that is no longer the writer still finishes its files of changes.
-  void SetInOffice(bool is_in_office);
+  void SetInOffice(bool is_in_office, Now now);
   void On(MailAddress from, const AskBackup& ask);
   void SetBeforeFlush(int64_t moment) { archive_.SetBeforeFlush(moment); }
   // Call when there is mail. Returns when to call it again at the latest.
@@ -78,6 +78,7 @@ class BackupWriter {
   std::vector<Asker> askers_;
   std::vector<std::pair<MailAddress, int64_t>> readers_;  // each awaits that moment
   bool is_in_office_ = false;
+  int64_t settled_us_ = 0;  // until then it takes no moment unless it is asked
   int64_t next_us_ = 0;
   int64_t taken_ = 0;
   std::string error_;
