@@ -27,8 +27,8 @@
 
 namespace cartwheel::cluster {
 
-// Returns how many keys each of so many `members` has to list, so that the united page has about
-// `count` keys.
+// Returns how many keys each asked member has to list, so that the united page has about `count`
+// keys. `members` is the number of asked members.
 size_t ShareOfPage(const Ring& ring, size_t members, size_t count);
 
 class ListQuorum {

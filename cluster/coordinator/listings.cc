@@ -52,7 +52,8 @@ std::optional<ListDone> Listings::TakeDone() {
                   &request->quorum};
 }
 
-// It takes the other partitions to have as many keys as those of this node, and allows for half.
+// Returns the end of the partitions that should hold twice `count` keys, judging by how many keys
+// this node has. A wrong guess only costs time.
 ScanPlace Listings::ProbableEndOfPage(Database database, ScanPlace from, size_t count) const {
   constexpr ScanPlace kPlacesOfPartition = kEndPlace / kPartitions;
   const uint64_t own_keys = context_.store.counts(database).keys;

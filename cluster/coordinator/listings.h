@@ -22,10 +22,10 @@ struct ListDone {
   const ListQuorum* list = nullptr;  // the listed keys; valid until the next Node::NextEvent
 };
 
-// Whom a listing asks. Stand-ins and former owners can have keys that the owners lack.
+// Which members a listing asks.
 enum class ListedBy : uint8_t {
-  kAllMembers,
-  kNextOwners,  // those of the partitions in which the page probably lies; it ends with these
+  kAllMembers,  // also stand-ins and former owners, which can have keys that the owners lack
+  kNextOwners,  // the owners of the next few partitions; the page ends within these partitions
 };
 
 class Listings {
@@ -52,8 +52,8 @@ class Listings {
 
  private:
   struct Request : RequestHead {
-    Request(ListQuorum its_quorum, const ListKeys& its_question, ListedBy its_listers)
-        : quorum(std::move(its_quorum)), question(its_question), by(its_listers) {}
+    Request(ListQuorum its_quorum, const ListKeys& its_question, ListedBy its_by)
+        : quorum(std::move(its_quorum)), question(its_question), by(its_by) {}
     bool IsOver() const { return failed || quorum.IsOver(); }
 
     ListQuorum quorum;

@@ -134,7 +134,7 @@ class Node {
       const KeyRef& ref, const Levels& levels, Time now, bool deletes = false,
       WriteWay way = WriteWay::kSloppy);
   // Begins to list about `count` keys of a database, from the position `from` up to, but not
-  // including, `until`. The result also estimates how many keys the whole database has.
+  // including, `until`. With kAllMembers, the result also estimates the size of the database.
   std::optional<RequestId> BeginList(Database database, ScanPlace from, ScanPlace until,
                                      size_t count, const Levels& levels, ListedBy by, Time now);
   // Begins a WAIT or WAITAOF, which ends when enough owners hold `writes`, or its time is over.

@@ -106,7 +106,7 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
     const auto majority = static_cast<uint8_t>(cluster::MajorityOf(node_.ring().copies()));
     levels.pr = std::max(levels.pr, majority);
   }
-  // While no member has hints or misses another, the owners have all keys.
+  // Stand-ins matter only while a member is away, or has not got its hints since it was.
   const bool owners_suffice = walk.walk.request().kind == WalkKind::kScan && IsExact(walk) &&
                               node_.standings().has_nothing_to_say();
   const auto by = owners_suffice ? cluster::ListedBy::kNextOwners : cluster::ListedBy::kAllMembers;

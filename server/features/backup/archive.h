@@ -44,7 +44,7 @@ class Archive {
   // The tip gets this moment together with the next file.
   void SetBeforeFlush(int64_t moment) { before_flush_ = moment; }
 
-  // Whether another node has begun a history beside this one, as can happen when the office
+  // Whether another node has begun a history beside this one, as can happen when the writer
   // changes. After the next Open, a new history continues both.
   bool is_forked() const { return is_forked_; }
   bool lacks_full() const { return lacks_full_; }
