@@ -15,7 +15,7 @@ from redis_cluster import ClusterWriter, RedisCluster, slots_of_writer
 
 
 class OtherInfo(contextlib.AbstractContextManager):
-    """A proxy in front of a Redis that replaces a pattern in its replies, by a text of the same length."""
+    """A proxy in front of a Redis that replaces a pattern in requests and replies, by a text of the same length."""
 
     def __init__(self, source, pattern, replacement):
         self.listener = socket.create_server(("127.0.0.1", 0))
@@ -298,6 +298,21 @@ class WithoutReplication(WithLab):
             pipeline.config_set("notify-keyspace-events", afterwards).execute()
             node("DYN.IMPORT", "CUTOVER")
             self.assertEqual(differing_keys(source, node), [])
+
+    def test_notifications_that_go_off_during_the_last_copies_do_not_stop_the_cutover(self):
+        source, node = self.source(options=("--notify-keyspace-events", "KEA")), self.lab.cartwheel()
+
+        def turn_off(request):
+            if source("CONFIG", "GET", "min-replicas-to-write")[1] != b"0":
+                source("CONFIG", "SET", "notify-keyspace-events", "")
+            return request[0]
+
+        # The last copies begin with FUNCTION DUMP.
+        with OtherInfo(source, rb"FUNCTION\r\n\$4\r\nDUMP", turn_off) as proxy:
+            self.follow(proxy, node=node)
+            self.assertEqual(node("DYN.IMPORT", "CUTOVER"), b"OK")
+        self.assertEqual(source("CONFIG", "GET", "notify-keyspace-events")[1], b"")
+        self.assertEqual(differing_keys(source, node), [])
 
     def test_a_replica_that_loads_a_new_snapshot_is_compared_and_copied(self):
         primary = self.lab.redis()

@@ -258,9 +258,9 @@ void Shard::BeginLastCopies() {
     LoseTrack(home_ | primary_.slots, /*may_have_new_keys=*/true);
 }
 
+// Notices are not waited for. None is read during the last copies, and a comparison follows them.
 bool Shard::is_idle() const {
-  return !scan_ && functions_ == Functions::kCurrent && loader_.queue().is_idle() &&
-         (!notices_ || notices_->is_caught_up());
+  return !scan_ && functions_ == Functions::kCurrent && loader_.queue().is_idle();
 }
 
 // ---- the status
