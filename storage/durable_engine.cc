@@ -9,7 +9,6 @@
 #include "storage/check.h"
 #include "storage/durable_engine_class.h"
 #include "storage/durable_snapshot.h"
-#include "storage/hash_index.h"
 #include "storage/layer_cursor.h"
 #include "storage/mutation.h"
 #include "storage/patch.h"
@@ -183,8 +182,7 @@ std::optional<std::string_view> DurableEngine::Get(Keyspace keyspace, std::strin
 
 std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_view key,
                                                  Neighbours* neighbours) {
-  const uint64_t hash = HashIndex::HashOf(key);
-  const MemoryTable::Found found = table_.Find(keyspace, key, hash);
+  const MemoryTable::Found found = table_.Find(keyspace, key);
   if (found.state == MemoryTable::State::kValue) [[likely]]
     return Found{found.value, found.is_sound};
   if (found.state == MemoryTable::State::kDeleted) return std::nullopt;
@@ -193,7 +191,7 @@ std::optional<Engine::Found> DurableEngine::Find(Keyspace keyspace, std::string_
                                            : reader_->Search(keyspace, key, *neighbours);
   if (!value) return std::nullopt;
   maybe_mapped_ += value->size() * kMappedPerValueByte;
-  table_.Cache(keyspace, key, hash, *value);
+  table_.Cache(keyspace, key, *value);
   return Found{*value};
 }
 
@@ -211,6 +209,12 @@ std::unique_ptr<Cursor> DurableEngine::NewCursor(Keyspace keyspace) {
 void DurableEngine::Put(Keyspace keyspace, std::string_view key, std::string_view value) {
   Check(!key.empty(), "a key has at least one byte");
   batch_.Put(keyspace, key, table_.Put(keyspace, key, value));
+  ++writes_;
+}
+
+void DurableEngine::Insert(Keyspace keyspace, std::string_view key, std::string_view value) {
+  Check(!key.empty(), "a key has at least one byte");
+  batch_.Put(keyspace, key, table_.Put(keyspace, key, value, /*is_absent=*/true));
   ++writes_;
 }
 

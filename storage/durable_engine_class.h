@@ -50,6 +50,7 @@ class DurableEngine : public Engine {
   }
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override;
+  void Insert(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Edit(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void EditAround(Keyspace keyspace, std::string_view key, std::string_view value,
                   std::span<const Unchanged> unchanged) override;

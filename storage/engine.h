@@ -173,7 +173,12 @@ class Engine : public Reader {
   // Any bytes are a key, empty excluded; keys of any length up to 512 MiB. Values up to 512 MiB + 1
   // KiB.
   virtual void Put(Keyspace keyspace, std::string_view key, std::string_view value) = 0;
-  // The same for a value that is mostly the present one: the log may get only the difference. Both
+  // As Put, for a key that the caller knows to be absent. If it is deleted before the next flush,
+  // nothing is left of it.
+  virtual void Insert(Keyspace keyspace, std::string_view key, std::string_view value) {
+    Put(keyspace, key, value);
+  }
+  // As Put, for a value that is mostly the present one: the log may get only the difference. Both
   // end with a checksum of four bytes or more, by which a replay knows them (patch.h).
   virtual void Edit(Keyspace keyspace, std::string_view key, std::string_view value) {
     Put(keyspace, key, value);

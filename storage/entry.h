@@ -56,6 +56,11 @@ class Entry {
   // As Engine::Found::is_sound.
   bool sound() const { return (owner_flags_ & kSound) != 0; }
   void set_sound() { owner_flags_ |= kSound; }
+  // No older value of the key lies below the entry's layer. So a tombstone is needless there.
+  bool hides_nothing() const { return (owner_flags_ & kHidesNothing) != 0; }
+  void set_hides_nothing(bool is) {
+    is ? owner_flags_ |= kHidesNothing : owner_flags_ &= ~kHidesNothing;
+  }
   // Read since the clock hand last passed.
   bool referenced() const { return (owner_flags_ & kReferenced) != 0; }
   void set_referenced() { owner_flags_ |= kReferenced; }
@@ -74,6 +79,7 @@ class Entry {
   static constexpr uint8_t kSuperseded = 2;
   static constexpr uint8_t kReferenced = 4;
   static constexpr uint8_t kSound = 8;
+  static constexpr uint8_t kHidesNothing = 16;
 
   Entry() = default;
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }

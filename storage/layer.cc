@@ -24,6 +24,31 @@ void Layer::Truncate(size_t size) {
   entries_.resize(size);
 }
 
+void Layer::RemoveNeedless(std::span<Entry* const> tombstones,
+                           const std::function<void(Entry*)>& drop) {
+  bool is_any_in_run = false;
+  for (Entry* const tombstone : tombstones) {
+    const uint32_t ordinal = tombstone->ordinal;
+    if (!runs_.IsInTail(ordinal)) {
+      runs_.NoteNeedless(ordinal);
+      is_any_in_run = true;
+      continue;
+    }
+    runs_.RemoveFromTail(ordinal);
+    entries_.back()->ordinal = ordinal;
+    entries_[ordinal] = entries_.back();
+    entries_.pop_back();
+    drop(tombstone);
+  }
+  if (!is_any_in_run) return;
+  // The key may have been written again since it was noted, or have been noted twice.
+  const auto leave = [&](uint32_t ordinal) {
+    Entry*& entry = entries_[ordinal];
+    if (entry != nullptr && entry->is_tombstone()) drop(std::exchange(entry, nullptr));
+  };
+  runs_.RemoveNeedless(leave, entries_);
+}
+
 const Entry* Layer::Find(std::string_view key) const {
   runs_.SortTail(entries_);
   for (const SortedRuns::Run& run : runs_.runs()) {

@@ -9,6 +9,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -46,10 +48,14 @@ class Layer {
     gaps_.Clear();
   }
 
+  // Takes out tombstones that hide nothing, and calls `drop` with each one that has left. Some
+  // leave only in a later call. No change may be taken back across it.
+  void RemoveNeedless(std::span<Entry* const> tombstones, const std::function<void(Entry*)>& drop);
+
   // No more changes: from here on any thread may read.
   void Seal() { runs_.SortTail(entries_); }
 
-  // By ordinal.
+  // By ordinal. The place of a tombstone that has left may hold nullptr.
   const std::vector<Entry*>& entries() const { return entries_; }
   const RangeMap& ranges() const { return ranges_; }
   // Between the keys that this layer leaves of what is below it. For the cursors of one thread,

@@ -34,7 +34,7 @@ MemoryTable::~MemoryTable() {
       const auto& entries = generation->layers[i].entries();
       const size_t from = i == generation->retired_layers ? generation->retired_entries : 0;
       for (Entry* entry : entries | std::views::drop(from)) {
-        if (entry->superseded()) pool_.Free(entry);
+        if (entry != nullptr && entry->superseded()) pool_.Free(entry);
       }
     }
   }
@@ -48,9 +48,18 @@ MemoryTable::~MemoryTable() {
   }
 }
 
-MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key, uint64_t hash) {
+inline MemoryTable::Located MemoryTable::Locate(Keyspace keyspace, std::string_view key) {
+  Located& last = last_located_[static_cast<size_t>(keyspace)];
+  if (last.entry == nullptr || last.entry->key() != key) {
+    last.hash = HashIndex::HashOf(key);
+    last.entry = index(keyspace).Find(key, last.hash);
+  }
+  return last;
+}
+
+MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key) {
   const RangeMap& ranges = hidden(keyspace);
-  if (Entry* entry = index(keyspace).Find(key, hash); entry != nullptr) {
+  if (Entry* entry = Locate(keyspace, key).entry; entry != nullptr) {
     if (entry->is_tombstone()) return {State::kDeleted, {}};
     if (!ranges.empty() && ranges.Hides(key, entry->sequence())) return {State::kDeleted, {}};
     // Written only when it changes, to leave the cache line clean.
@@ -65,7 +74,7 @@ MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key, ui
 }
 
 void MemoryTable::NoteSound(Keyspace keyspace, std::string_view key) {
-  if (Entry* const entry = index(keyspace).Find(key, HashIndex::HashOf(key))) entry->set_sound();
+  if (Entry* const entry = Locate(keyspace, key).entry) entry->set_sound();
 }
 
 // In rounds, so that the misses of each are waited for together.
@@ -82,8 +91,7 @@ void MemoryTable::Prefetch(Keyspace keyspace, std::span<const std::string_view> 
   for (const uint64_t hash : hashes_) entries.PrefetchRest(hash);
 }
 
-void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,
-                        std::string_view value) {
+void MemoryTable::Cache(Keyspace keyspace, std::string_view key, std::string_view value) {
   const bool has_room = value.size() > kLargeCachedValueBytes
                             ? bytes() + value.size() <= limit_ / 2
                             : bytes() <= limit_ + limit_ / kCacheSlackShare;
@@ -92,11 +100,12 @@ void MemoryTable::Cache(Keyspace keyspace, std::string_view key, uint64_t hash,
   Entry* entry = pool_.New(key, value, sequence_);
   entry->set_clean();
   entry_bytes_ += entry->memory();
-  index(keyspace).Insert(entry, hash);
+  index(keyspace).Insert(entry, HashIndex::HashOf(key));
 }
 
-std::string_view MemoryTable::Put(Keyspace keyspace, std::string_view key, std::string_view value) {
-  Entry* const entry = Add(keyspace, key, value);
+std::string_view MemoryTable::Put(Keyspace keyspace, std::string_view key, std::string_view value,
+                                  bool is_absent) {
+  Entry* const entry = Add(keyspace, key, value, is_absent);
   entry->set_sound();
   return entry->value();
 }
@@ -115,7 +124,7 @@ bool MemoryTable::IsHidden(Keyspace keyspace, const Entry& entry) {
 
 std::optional<std::string_view> MemoryTable::WrittenSinceSeal(Keyspace keyspace,
                                                               std::string_view key) {
-  const Entry* const entry = index(keyspace).Find(key, HashIndex::HashOf(key));
+  const Entry* const entry = Locate(keyspace, key).entry;
   if (entry == nullptr || !IsActive(*entry) || entry->is_tombstone() || IsHidden(keyspace, *entry))
     return std::nullopt;
   return entry->value();
@@ -123,7 +132,7 @@ std::optional<std::string_view> MemoryTable::WrittenSinceSeal(Keyspace keyspace,
 
 // Blocks grow by a share of their size, so a value that grows is copied ever more seldom.
 void MemoryTable::Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing) {
-  Entry* const entry = index(keyspace).Find(key, HashIndex::HashOf(key));
+  Entry* const entry = Locate(keyspace, key).entry;
   Check(entry != nullptr && IsActive(*entry), "no other thread reads an entry that is spliced");
   if (!entry->HasRoomFor(splicing)) {
     std::string value;
@@ -170,11 +179,11 @@ void MemoryTable::Delete(Keyspace keyspace, std::string_view key) {
 }
 
 Entry* MemoryTable::Add(Keyspace keyspace, std::string_view key,
-                        std::optional<std::string_view> value) {
+                        std::optional<std::string_view> value, bool is_absent) {
   BeginTurn();
   Entry* entry = pool_.New(key, value, ++sequence_);
   entry_bytes_ += entry->memory();
-  Place(writes_.emplace_back(Write{entry, nullptr, keyspace, false}));
+  Place(writes_.emplace_back(Write{entry, nullptr, keyspace, false, is_absent}));
   return entry;
 }
 
@@ -185,17 +194,20 @@ bool MemoryTable::IsActive(const Entry& entry) const {
 // Puts the entry of a write into the index and the active layer.
 void MemoryTable::Place(Write& write) {
   Entry* entry = write.entry;
-  const uint64_t hash = HashIndex::HashOf(entry->key());
+  const auto [before, hash] = Locate(write.keyspace, entry->key());
   HashIndex& keys = index(write.keyspace);
   Layer& layer = active_->layer(write.keyspace);
-  write.before = keys.Find(entry->key(), hash);
-  write.in_place = write.before != nullptr && IsActive(*write.before);
-  if (write.before != nullptr) {
-    keys.Replace(write.before, entry, hash);
-    write.before->set_superseded(true);
+  write.before = before;
+  write.in_place = before != nullptr && IsActive(*before);
+  if (before != nullptr) {
+    keys.Replace(before, entry, hash);
+    before->set_superseded(true);
+    entry->set_hides_nothing(write.in_place && before->hides_nothing());
   } else {
     keys.Insert(entry, hash);
+    entry->set_hides_nothing(write.is_absent || (holds_all_ && write.keyspace == Keyspace::kData));
   }
+  last_located_[static_cast<size_t>(write.keyspace)].entry = entry;
   if (write.in_place) {
     layer.Replace(*write.before, entry);
     active_->bytes -= write.before->memory();
@@ -231,6 +243,7 @@ void MemoryTable::TakeBack(const Write& write) {
 // The active generation as it was before the turn.
 void MemoryTable::TakeBackTurn() {
   for (const Write& write : writes_ | std::views::reverse) TakeBack(write);
+  last_located_ = {};
   active_->changes -= deletions_.size();
   for (size_t i = 0; i < kKeyspaceCount; ++i) {
     if (turn_open()) active_->layers[i].Truncate(places_before_[i]);
@@ -272,9 +285,15 @@ void MemoryTable::EndTurn() {
 
 void MemoryTable::Accept() {
   for (const Write& write : writes_) {
+    Entry* const entry = write.entry;
+    if (entry->is_tombstone() && entry->hides_nothing() && !entry->superseded())
+      needless_[static_cast<size_t>(write.keyspace)].push_back(entry);
     Entry* before = write.before;
     // One of a sealed layer is the layer's.
     if (before != nullptr && (before->clean() || write.in_place)) Free(before);
+  }
+  for (size_t i = 0; i < kKeyspaceCount; ++i) {
+    if (!needless_[i].empty()) RemoveNeedless(static_cast<Keyspace>(i));
   }
   for (const RangeDeletion& deletion : deletions_) {
     const bool is_all = deletion.begin.empty() && deletion.end.empty();
@@ -285,6 +304,19 @@ void MemoryTable::Accept() {
     StartSweep();
   }
   EndTurn();
+}
+
+// The log has both the write and the deletion, so a replay ends in the same state.
+void MemoryTable::RemoveNeedless(Keyspace keyspace) {
+  std::vector<Entry*>& tombstones = needless_[static_cast<size_t>(keyspace)];
+  active_->layer(keyspace).RemoveNeedless(tombstones, [this, keyspace](Entry* tombstone) {
+    index(keyspace).Remove(tombstone, HashIndex::HashOf(tombstone->key()));
+    active_->bytes -= tombstone->memory();
+    --active_->keys;
+    Free(tombstone);
+  });
+  tombstones.clear();
+  last_located_ = {};
 }
 
 void MemoryTable::Undo() {
@@ -366,6 +398,7 @@ uint64_t MemoryTable::bytes() const {
 // ---- giving memory back, a little after each turn
 
 bool MemoryTable::Reclaim(size_t effort) {
+  last_located_ = {};
   const bool swept = Sweep(effort);
   const bool retired = Retire(effort);
   const bool evicted = Evict(effort);
@@ -429,10 +462,12 @@ bool MemoryTable::Retire(size_t effort) {
     size_t& next = generation.retired_entries;
     for (; next < entries.size(); ++next) {
       if (effort-- == 0) return true;
+      if (entries[next] == nullptr) continue;
       if (next + kPrefetchDistance < entries.size()) {
         __builtin_prefetch(entries[next + kPrefetchDistance]);
-        const Entry& soon = *entries[next + kPrefetchDistance / 2];
-        if (soon.is_tombstone()) index(keyspace).Prefetch(HashIndex::HashOf(soon.key()));
+        const Entry* const soon = entries[next + kPrefetchDistance / 2];
+        if (soon != nullptr && soon->is_tombstone())
+          index(keyspace).Prefetch(HashIndex::HashOf(soon->key()));
       }
       RetireEntry(keyspace, entries[next]);
     }

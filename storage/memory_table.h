@@ -8,6 +8,9 @@
 //
 // The writes of a turn stand at once and are accepted or undone as a whole. Memory is given back
 // between turns only, so a value that was found stays until then.
+//
+// A key that comes and goes within the active generation, such as a lock, leaves no tombstone if it
+// is known to have been absent before.
 #pragma once
 
 #include <array>
@@ -41,8 +44,7 @@ class MemoryTable {
     std::string_view value;
     bool is_sound = false;  // as in Engine::Found
   };
-  // `hash` is HashIndex::HashOf(key), here and below.
-  Found Find(Keyspace keyspace, std::string_view key, uint64_t hash);
+  Found Find(Keyspace keyspace, std::string_view key);
   void NoteSound(Keyspace keyspace, std::string_view key);
 
   // Brings what Find and a write of these keys look at into the processor's cache.
@@ -55,10 +57,12 @@ class MemoryTable {
 
   // Remembers what the base store has under a key that Find did not know. Only records, and only
   // while there is room.
-  void Cache(Keyspace keyspace, std::string_view key, uint64_t hash, std::string_view value);
+  void Cache(Keyspace keyspace, std::string_view key, std::string_view value);
 
   // The value as stored; for a log that refers to it. It stays until Accept or Undo.
-  std::string_view Put(Keyspace keyspace, std::string_view key, std::string_view value);
+  // `is_absent`: the caller knows that the key has no value now.
+  std::string_view Put(Keyspace keyspace, std::string_view key, std::string_view value,
+                       bool is_absent = false);
   // The same for a value that comes from the disk, and so is not known to be sound.
   void Restore(Keyspace keyspace, std::string_view key, std::string_view value) {
     Add(keyspace, key, value);
@@ -111,7 +115,13 @@ class MemoryTable {
     Entry* entry;
     Entry* before;  // nullptr: the index did not know the key
     Keyspace keyspace;
-    bool in_place;  // `before` was in the active layer and `entry` has its ordinal
+    bool in_place;   // `before` was in the active layer and `entry` has its ordinal
+    bool is_absent;  // as for Put
+  };
+  // The place of a key in the index.
+  struct Located {
+    Entry* entry = nullptr;  // nullptr: the index does not know the key
+    uint64_t hash = 0;
   };
   // A splice of the open turn in an entry of an earlier turn.
   struct Spliced {
@@ -136,10 +146,13 @@ class MemoryTable {
   void BeginTurn();
   void NotePlaces();
   void EndTurn();
-  Entry* Add(Keyspace keyspace, std::string_view key, std::optional<std::string_view> value);
+  Located Locate(Keyspace keyspace, std::string_view key);
+  Entry* Add(Keyspace keyspace, std::string_view key, std::optional<std::string_view> value,
+             bool is_absent = false);
   void Place(Write& write);
   void TakeBack(const Write& write);
   void TakeBackTurn();
+  void RemoveNeedless(Keyspace keyspace);
   void TakeBackSplices();
   void CopySplicedEntries();
   bool IsHidden(Keyspace keyspace, const Entry& entry);
@@ -162,8 +175,11 @@ class MemoryTable {
   std::unique_ptr<Generation> active_;
   std::deque<std::unique_ptr<Generation>> sealed_;  // oldest first, until they are retired
 
-  std::vector<Write> writes_;     // of the open turn
-  std::vector<uint64_t> hashes_;  // scratch, reused
+  std::vector<Write> writes_;                                 // of the open turn
+  std::vector<uint64_t> hashes_;                              // scratch, reused
+  std::array<std::vector<Entry*>, kKeyspaceCount> needless_;  // scratch of Accept
+  // A write mostly follows a read of its key. This holds until an entry leaves the index.
+  std::array<Located, kKeyspaceCount> last_located_{};
   std::vector<RangeDeletion> deletions_;
   std::vector<Spliced> spliced_;
   std::array<std::optional<RangesBefore>, kKeyspaceCount> ranges_before_;

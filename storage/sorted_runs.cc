@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <span>
+#include <utility>
 
 #include "storage/check.h"
 #include "storage/key_order.h"
@@ -46,12 +48,46 @@ void SortedRuns::RemoveFrom(uint32_t first, size_t count) {
   const auto is_after = [first](const Item& item) { return item.ordinal >= first; };
   count -= std::erase_if(tail_, is_after);
   for (size_t i = runs_.size(); i-- > 0 && count > 0;) count -= std::erase_if(runs_[i], is_after);
-  std::erase_if(runs_, [](const Run& run) { return run.empty(); });
+  DropEmptyRuns();
   Check(count == 0, "every ordinal has an item");
+}
+
+void SortedRuns::DropEmptyRuns() {
+  for (auto i = std::ssize(runs_); i-- > 0;) {
+    if (!runs_.begin()[i].empty()) continue;
+    runs_.erase(runs_.begin() + i);
+    ordinals_.erase(ordinals_.begin() + i);
+  }
+}
+
+void SortedRuns::RemoveFromTail(uint32_t ordinal) {
+  Check(IsInTail(ordinal) && ordinal <= tail_.back().ordinal, "the item is in the tail");
+  tail_[ordinal - tail_[0].ordinal].prefix = tail_.back().prefix;
+  tail_.pop_back();
+}
+
+void SortedRuns::NoteNeedless(uint32_t ordinal) {
+  const auto behind = std::ranges::upper_bound(ordinals_, ordinal, {}, &Ordinals::first);
+  Check(behind != ordinals_.begin() && !IsInTail(ordinal), "the item is in a run");
+  std::prev(behind)->needless.push_back(ordinal);
+}
+
+// With an eighth, the longest run takes about a millisecond.
+void SortedRuns::RemoveNeedless(const std::function<void(uint32_t)>& leave,
+                                const Entries& entries) {
+  constexpr size_t kShare = 8;
+  for (auto&& [run, ordinals] : std::views::zip(runs_, ordinals_)) {
+    if (ordinals.needless.size() * kShare < run.size()) continue;
+    for (const uint32_t ordinal : std::exchange(ordinals.needless, {})) leave(ordinal);
+    std::erase_if(run, [&](const Item& item) { return entries[item.ordinal] == nullptr; });
+    if (2 * run.size() < run.capacity()) run.shrink_to_fit();
+  }
+  DropEmptyRuns();
 }
 
 void SortedRuns::SortTail(const Entries& entries) {
   if (tail_.empty()) return;
+  ordinals_.push_back({.first = tail_[0].ordinal});
   // The keys of a journal come in order, and are dear to compare: they share their prefix.
   const auto less = [&](const Item& a, const Item& b) { return Less(a, b, entries); };
   if (!std::ranges::is_sorted(tail_, less)) std::ranges::sort(tail_, less);
@@ -67,6 +103,8 @@ void SortedRuns::MergeEquals(const Entries& entries) {
     if (before.size() >= 2 * last.size() || before.size() + last.size() > kMaxRunItems) return;
     before = MergeTwo(before, last, entries);
     runs_.pop_back();
+    ordinals_.end()[-2].needless.append_range(ordinals_.back().needless);
+    ordinals_.pop_back();
   }
 }
 
@@ -90,9 +128,12 @@ std::vector<const Entry*> SortedRuns::Merged(const Entries& entries) const {
   merged.reserve(entries.size());
   while (!rests.empty()) {
     std::ranges::pop_heap(rests, is_later);
-    merged.push_back(entries[rests.back().front().ordinal]);
-    rests.back() = rests.back().subspan(1);
-    rests.back().empty() ? rests.pop_back() : void(std::ranges::push_heap(rests, is_later));
+    Rest& rest = rests.back();
+    do {  // keys that have come in order need no heap
+      merged.push_back(entries[rest.front().ordinal]);
+      rest = rest.subspan(1);
+    } while (!rest.empty() && (rests.size() == 1 || is_later(rests.front(), rest)));
+    rest.empty() ? rests.pop_back() : void(std::ranges::push_heap(rests, is_later));
   }
   return merged;
 }

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string_view>
 #include <vector>
 
@@ -33,13 +34,24 @@ class SortedRuns {
 
   static bool Less(const Item& a, const Item& b, const Entries& entries);
 
-  // A key that no item has.
+  // A key that no item has, with the next ordinal.
   void Add(std::string_view key, uint32_t ordinal, const Entries& entries);
   // Takes out the items with ordinals from `first` on, `count` of them. Rare: passes over the tail,
   // and over runs if they were sorted into some.
   void RemoveFrom(uint32_t first, size_t count);
   // Makes a run of what is in the tail, so that all items are in runs.
   void SortTail(const Entries& entries);
+
+  // ---- taking out single items
+
+  bool IsInTail(uint32_t ordinal) const { return !tail_.empty() && ordinal >= tail_[0].ordinal; }
+  // Takes an item out of the tail, whose last item gets that ordinal.
+  void RemoveFromTail(uint32_t ordinal);
+  // An item leaves its run only together with many others, since each later item has to move.
+  void NoteNeedless(uint32_t ordinal);
+  // Calls `leave` with each ordinal that was noted in a run with many of them. The items whose
+  // entries it has set to nullptr are then taken out.
+  void RemoveNeedless(const std::function<void(uint32_t ordinal)>& leave, const Entries& entries);
 
   const std::vector<Run>& runs() const { return runs_; }
 
@@ -50,10 +62,18 @@ class SortedRuns {
   std::vector<const Entry*> Merged(const Entries& entries) const;
 
  private:
-  void MergeEquals(const Entries& entries);
+  // A run's ordinals lie above those of the runs before it.
+  struct Ordinals {
+    uint32_t first = 0;  // none is lower
+    std::vector<uint32_t> needless{};
+  };
 
-  std::vector<Run> runs_;  // none empty
-  Run tail_;
+  void MergeEquals(const Entries& entries);
+  void DropEmptyRuns();
+
+  std::vector<Run> runs_;           // none empty
+  std::vector<Ordinals> ordinals_;  // of each run
+  Run tail_;                        // the last ordinals, in their order
 };
 
 }  // namespace cartwheel::storage

@@ -33,7 +33,7 @@ std::string_view ExpiryIndex::Key(ExpireAt expire_at, std::string_view store_key
 void ExpiryIndex::Add(ExpireAt expire_at, std::string_view store_key, bool comes_back) {
   none_before_ = std::min(none_before_, expire_at);
   const std::string_view key = Key(expire_at, store_key);
-  comes_back ? engine_->PutRemains(keyspace_, key, {}) : engine_->Put(keyspace_, key, {});
+  comes_back ? engine_->PutRemains(keyspace_, key, {}) : engine_->Insert(keyspace_, key, {});
 }
 
 void ExpiryIndex::Remove(ExpireAt expire_at, std::string_view store_key) {

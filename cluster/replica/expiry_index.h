@@ -36,7 +36,7 @@ class ExpiryIndex {
 
   explicit ExpiryIndex(storage::Engine& engine, Of of = Of::kKeys);
 
-  // `comes_back`: the entry was there before, so a full disk takes it.
+  // `comes_back`: the entry was there before, and may still be. A full disk takes it too.
   void Add(ExpireAt expire_at, std::string_view store_key, bool comes_back = false);
   void Remove(ExpireAt expire_at, std::string_view store_key);
   bool Contains(ExpireAt expire_at, std::string_view store_key);

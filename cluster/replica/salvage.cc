@@ -95,7 +95,7 @@ void Salvage(PageStore& pages) {
   for (const auto& [gone_at, store_key] : inventory.unindexed)
     records.expiries().Add(gone_at, store_key);
   for (const auto& [due, store_key] : inventory.with_expiring_fields)
-    records.field_expiries().Add(due, store_key);
+    records.field_expiries().Add(due, store_key, /*comes_back=*/true);
   records.block_records().EraseAll();
   for (const std::string& name : inventory.block_records)
     records.block_records().Note(name, /*is_live=*/true);

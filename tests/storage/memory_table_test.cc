@@ -33,7 +33,7 @@ void Erase(Records& records, const std::string& begin, const std::string& end) {
 class Machine {
  public:
   Machine(uint64_t seed, uint64_t limit, std::vector<std::string> keys)
-      : random_(seed), keys_(std::move(keys)) {
+      : random_(seed), keys_(std::move(keys)), seals_apart_(seed > 24 ? 100 : 1) {
     table_.SetLimit(limit);
     table_.SetHoldsAll(seed % 4 < 2);  // the base begins empty
   }
@@ -45,11 +45,12 @@ class Machine {
     const uint64_t dice = random_.Below(100);
     if (dice < 35) return Write();
     if (dice < 38) return DeleteRange();
-    if (dice < 65) return Read();
+    if (dice < 63) return Read();
+    if (dice < 65) return CompareCursor();
     if (dice < 75) return EndTurn();
-    if (dice < 79) return table_.Seal(++position_);
+    if (dice < 79 && random_.Below(seals_apart_) == 0) return table_.Seal(++position_);
     if (dice < 82) return Flush();
-    if (dice < 84) return TakeSnapshot();
+    if (dice < 84 && random_.Below(seals_apart_) == 0) return TakeSnapshot();
     if (dice < 86 && !snapshots_.empty()) {
       const uint64_t at = random_.Below(snapshots_.size());
       Drop(snapshots_[at]);
@@ -97,7 +98,8 @@ class Machine {
       Of(turn_, keyspace).erase(key);
     } else {
       const std::string value(random_.Below(300), static_cast<char>('a' + random_.Below(26)));
-      ASSERT_EQ(table_.Put(keyspace, key, value), value);
+      const bool is_absent = !Of(turn_, keyspace).contains(key) && random_.Below(2) == 0;
+      ASSERT_EQ(table_.Put(keyspace, key, value, is_absent), value);
       Of(turn_, keyspace)[key] = value;
     }
   }
@@ -121,15 +123,14 @@ class Machine {
   void Read() {
     const Keyspace keyspace = RandomKeyspace();
     const std::string& key = RandomKey();
-    const uint64_t hash = HashIndex::HashOf(key);
-    const MemoryTable::Found found = table_.Find(keyspace, key, hash);
+    const MemoryTable::Found found = table_.Find(keyspace, key);
     std::optional<std::string> value;
     if (found.state == MemoryTable::State::kValue) value = found.value;
     if (found.state == MemoryTable::State::kUnknown) {
       const auto record = Of(base_, keyspace).find(key);
       if (record != Of(base_, keyspace).end()) {
         value = record->second;
-        table_.Cache(keyspace, key, hash, *value);
+        table_.Cache(keyspace, key, *value);
       }
     }
     const auto expected = Of(turn_, keyspace).find(key);
@@ -162,6 +163,16 @@ class Machine {
     table_.Flushed(generations);
   }
 
+  // It also sorts the newest keys into a run.
+  void CompareCursor() {
+    const Keyspace keyspace = RandomKeyspace();
+    std::unique_ptr<Cursor> cursor = std::make_unique<MapCursor>(Of(base_, keyspace));
+    for (const Generation* generation : table_.Unflushed())
+      cursor = std::make_unique<LayerCursor>(generation->layer(keyspace), std::move(cursor));
+    LayerCursor all(table_.active().layer(keyspace), std::move(cursor));
+    ASSERT_TRUE(ScanFrom(all) == From(Of(turn_, keyspace), ""));
+  }
+
   void TakeSnapshot() {
     table_.Seal(++position_);
     Snapshot& snapshot = snapshots_.emplace_back(table_.Unflushed(), base_, committed_);
@@ -186,6 +197,7 @@ class Machine {
 
   Random random_;
   const std::vector<std::string> keys_;
+  const uint64_t seals_apart_;  // in a long generation, keys come and go
   MemoryTable table_;
   State base_;
   State committed_;
@@ -195,7 +207,7 @@ class Machine {
 };
 
 TEST(MemoryTable, AgreesWithTheModelWhateverComesBetween) {
-  for (uint64_t seed = 1; seed <= 24; ++seed) {
+  for (uint64_t seed = 1; seed <= 48; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::vector<std::string> keys = FewKeys();
     // More keys let the index split; a limit of next to nothing evicts all the time.
@@ -216,9 +228,7 @@ class MemoryTableTest : public ::testing::Test {
     table_.Put(kData, key, value);
     table_.Accept();
   }
-  MemoryTable::State StateOf(const std::string& key) {
-    return table_.Find(kData, key, HashIndex::HashOf(key)).state;
-  }
+  MemoryTable::State StateOf(const std::string& key) { return table_.Find(kData, key).state; }
   void Flush() {
     table_.Seal(++position_);
     table_.Flushed(table_.Unflushed());
@@ -290,7 +300,7 @@ TEST_F(MemoryTableTest, AFlushMakesEntriesCleanAndDropsDeletions) {
   EXPECT_EQ(StateOf("gone"), State::kUnknown);
   for (const Keyspace keyspace : {Keyspace::kExpiry, Keyspace::kMeta}) {
     for (const std::string key : {"b", "c"}) {
-      EXPECT_EQ(table_.Find(keyspace, key, HashIndex::HashOf(key)).state, State::kUnknown)
+      EXPECT_EQ(table_.Find(keyspace, key).state, State::kUnknown)
           << "only records are kept, since only they are evicted";
     }
   }
@@ -304,6 +314,51 @@ TEST_F(MemoryTableTest, WhatManyDeletedKeysTookIsGivenBack) {
   Flush();
   ReclaimAll();
   EXPECT_LT(table_.bytes(), empty + (512 << 10)) << "the index has become small as well";
+}
+
+TEST_F(MemoryTableTest, ANewKeyThatGoesAgainLeavesNothing) {
+  const uint64_t before = table_.bytes();
+  for (int i = 0; i < 5000; ++i) {
+    table_.Put(kData, KeyOf(i), "lock", /*is_absent=*/true);
+    if (i % 2 == 0) table_.Accept();
+    table_.Delete(kData, KeyOf(i));
+    table_.Accept();
+  }
+  EXPECT_EQ(table_.dirty_keys(), 0U);
+  EXPECT_EQ(table_.bytes(), before);
+  EXPECT_THAT(table_.active().layer(kData).entries(), IsEmpty());
+  EXPECT_EQ(table_.changes(), 10'000U) << "a flush still has to cover their log";
+}
+
+TEST_F(MemoryTableTest, NewKeysThatGoLaterLeaveFewTombstones) {
+  constexpr int kLiving = 20'000;
+  for (int i = 0; i < 10 * kLiving; ++i) {
+    table_.Put(kData, KeyOf(i), "session", /*is_absent=*/true);
+    if (i >= kLiving) table_.Delete(kData, KeyOf(i - kLiving));
+    table_.Accept();
+  }
+  EXPECT_LT(table_.dirty_keys(), kLiving * 5U / 4);
+  EXPECT_EQ(CountKnown(10 * kLiving), kLiving);
+  Flush();
+  ReclaimAll();
+  EXPECT_EQ(CountKnown(10 * kLiving), kLiving);
+}
+
+TEST_F(MemoryTableTest, ATombstoneStaysIfAnOlderValueMayLieBelow) {
+  Put("unknown before");
+  table_.Put(kData, "sealed", "value", /*is_absent=*/true);
+  table_.Accept();
+  table_.Delete(kData, "unknown before");
+  table_.Accept();
+  EXPECT_EQ(StateOf("unknown before"), State::kDeleted);
+  table_.Seal(++position_);
+  table_.Delete(kData, "sealed");
+  table_.Accept();
+  table_.Put(kData, "sealed", "again", /*is_absent=*/true);
+  table_.Delete(kData, "sealed");
+  table_.Accept();
+  EXPECT_EQ(StateOf("sealed"), State::kDeleted);
+  EXPECT_EQ(table_.active().keys, 1U);
 }
 
 TEST_F(MemoryTableTest, ADeletedRangeIsKnownUntilTheBaseHasIt) {
@@ -339,8 +394,7 @@ TEST_F(MemoryTableTest, WhileItHoldsAllItKnowsWhatIsAbsent) {
   ReclaimAll();
   EXPECT_EQ(StateOf("absent"), State::kDeleted);
   EXPECT_EQ(StateOf(KeyOf(1)), State::kDeleted);
-  EXPECT_EQ(table_.Find(Keyspace::kMeta, "absent", HashIndex::HashOf("absent")).state,
-            State::kUnknown)
+  EXPECT_EQ(table_.Find(Keyspace::kMeta, "absent").state, State::kUnknown)
       << "only records are all kept";
 
   for (int i = 0; i < 3000; ++i) Put(KeyOf(i), std::string(300, 'v'));
@@ -372,7 +426,7 @@ TEST_F(MemoryTableTest, MemoryIsBoundedByEvictionOfWhatIsClean) {
   for (int i = 0; i < 3000; ++i) {
     const std::string key = KeyOf(i);
     if (StateOf(key) == State::kUnknown) {
-      table_.Cache(kData, key, HashIndex::HashOf(key), std::string(300, 'v'));
+      table_.Cache(kData, key, std::string(300, 'v'));
     }
   }
   EXPECT_GT(table_.bytes(), kLimit);
@@ -384,12 +438,12 @@ TEST_F(MemoryTableTest, TheClockPassesOverWhatIsReadAgainAndAgain) {
   constexpr int kHot = 100;
   const std::string value(300, 'v');
   for (int i = 0; i < kHot; ++i) {
-    table_.Cache(kData, KeyOf(i), HashIndex::HashOf(KeyOf(i)), value);
+    table_.Cache(kData, KeyOf(i), value);
   }
   for (int i = kHot; i < 5000; ++i) {
     CountKnown(kHot);
     const std::string key = KeyOf(i);
-    table_.Cache(kData, key, HashIndex::HashOf(key), value);
+    table_.Cache(kData, key, value);
     table_.Reclaim(64);
   }
   EXPECT_EQ(CountKnown(kHot), kHot);
@@ -398,7 +452,7 @@ TEST_F(MemoryTableTest, TheClockPassesOverWhatIsReadAgainAndAgain) {
 TEST_F(MemoryTableTest, LargeValuesAreCachedOnlyInHalfOfTheLimit) {
   const std::string large(300 << 10, 'v');
   table_.SetLimit(2 * table_.bytes() + (1 << 20));
-  for (const char* key : {"a", "b"}) table_.Cache(kData, key, HashIndex::HashOf(key), large);
+  for (const char* key : {"a", "b"}) table_.Cache(kData, key, large);
   EXPECT_NE(StateOf("a"), State::kUnknown);
   EXPECT_EQ(StateOf("b"), State::kUnknown);
 }
