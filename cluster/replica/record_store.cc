@@ -281,6 +281,7 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   const size_t bytes = NoteSaved(record, is_live, bytes_.size());
   EraseMisnamed(record);
   Put(record, is_live);
+  GiveBackLarge(bytes_);  // the copies for other nodes are yet to be made
   return bytes;
 }
 

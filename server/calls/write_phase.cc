@@ -300,6 +300,7 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
       NoteSeen(call.request.keys[plan[i].key], effect_.seen, call.options.session, true,
                call.result);
     PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], partition, effect_);
+    effect_.Trim();
   }
   if (call.options.wants_version && call.under_term)
     call.result.reply.summary.version = VersionOf(call.request.keys, store_);

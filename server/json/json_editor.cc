@@ -19,7 +19,11 @@ std::expected<cluster::ElementsChange, JsonError> JsonEditor::NewDocument(const 
   JsonEditor editor(empty, rules, random);
   editor.Write("", 0, tree, 0, Purpose::kSet);
   if (!empty.ok()) return std::unexpected(empty.error());
-  editor.MoveItemsTo(whole);
+  editor.SortEdits();
+  const std::string_view bytes = whole.Own(std::move(editor.bytes_));
+  whole.puts.reserve(editor.edits_.size());
+  for (const ItemInText& item : editor.edits_)
+    whole.puts.push_back({.name = item.NameIn(bytes), .value = item.ValueIn(bytes)});
   return whole;
 }
 
@@ -38,19 +42,19 @@ bool JsonEditor::WriteMore() {
                           taken_.end()));
     return !taken_.empty();
   }
+  bytes_.reserve(slice_bytes_ + slice_bytes_ / 8);  // they are kept, so they must not double
   for (const Within& within : std::exchange(unwritten_, {})) WriteWithin(within);
   return true;
 }
 
-void JsonEditor::MoveItemsTo(cluster::ElementsChange& change) {
-  const std::string_view bytes = change.Own(std::exchange(bytes_, {}));
-  const auto name_of = [bytes](const Edit& edit) { return bytes.substr(edit.at, edit.name_bytes); };
-  std::ranges::sort(edits_, {}, name_of);
-  change.puts.reserve(edits_.size());
-  for (const Edit& edit : edits_)
-    change.puts.push_back({.name = name_of(edit),
-                           .value = bytes.substr(edit.at + edit.name_bytes, edit.value_bytes)});
+void JsonEditor::MoveItemsTo(SortedItems& items) {
+  SortEdits();
+  items.Add(std::exchange(bytes_, {}), {edits_.begin(), edits_.end()});
   edits_.clear();
+}
+
+void JsonEditor::SortEdits() {
+  std::ranges::sort(edits_, {}, [this](const ItemInText& edit) { return edit.NameIn(bytes_); });
 }
 
 // ---- values
@@ -303,11 +307,12 @@ void JsonEditor::Store(std::string_view name, uint64_t ordinal, std::string_view
   const size_t at = bytes_.size();
   cluster::ByteWriter(bytes_ += name).Varint(ordinal);
   bytes_ += text;
-  edits_.push_back({at, name.size(), bytes_.size() - at - name.size()});
+  edits_.push_back({at, static_cast<uint32_t>(name.size()),
+                    static_cast<uint32_t>(bytes_.size() - at - name.size())});
 }
 
 void JsonEditor::Drop(std::string_view name) {
-  edits_.push_back({bytes_.size(), name.size(), 0});
+  edits_.push_back({bytes_.size(), static_cast<uint32_t>(name.size()), 0});
   bytes_ += name;
 }
 
@@ -327,11 +332,9 @@ bool JsonEditor::Finish() {
 
 void JsonEditor::MakeIn(cluster::Collection& items) {
   const std::string_view bytes = items.Keep(std::move(bytes_));
-  for (const Edit& edit : edits_) {
-    const std::string_view name = bytes.substr(edit.at, edit.name_bytes);
-    edit.value_bytes == 0
-        ? void(items.Remove(name))
-        : items.Put({name, bytes.substr(edit.at + name.size(), edit.value_bytes)});
+  for (const ItemInText& edit : edits_) {
+    edit.value_bytes == 0 ? void(items.Remove(edit.NameIn(bytes)))
+                          : items.Put({edit.NameIn(bytes), edit.ValueIn(bytes)});
   }
 }
 

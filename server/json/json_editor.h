@@ -12,6 +12,7 @@
 
 #include "server/json/json_document.h"
 #include "server/json/json_tree.h"
+#include "server/json/sorted_items.h"
 
 namespace cartwheel::server {
 
@@ -32,8 +33,8 @@ class JsonEditor {
   void BeginDocument(JsonTree& tree, size_t slice_bytes);
   bool WriteMore();
   bool has_written_all() const { return unwritten_.empty(); }
-  // Takes the items that have been written, in the order of their names.
-  void MoveItemsTo(cluster::ElementsChange& change);
+  // Takes the items that have been written.
+  void MoveItemsTo(SortedItems& items);
 
   void Replace(const JsonNode& node, const JsonTree& tree);
   void ReplaceWithLeaf(const JsonNode& node, std::string_view text);
@@ -58,11 +59,6 @@ class JsonEditor {
  private:
   // Why a value is written. A new element holds nothing that another node could create too.
   enum class Purpose : uint8_t { kSet, kElement };
-  struct Edit {
-    size_t at;  // in `bytes_`: the name, and then the value
-    size_t name_bytes;
-    size_t value_bytes;  // 0 for a removal
-  };
 
   // The values of an object or array from the index `next` on.
   struct Within {
@@ -77,6 +73,7 @@ class JsonEditor {
              Purpose purpose);
   bool InsertWithMoves(const JsonNode& array, uint64_t index, std::span<const JsonTree> trees,
                        size_t too_long);
+  void SortEdits();
   void WriteWithin(Within within);
   void WriteRun(const Within& at, std::string_view numbers);
   static void FreeWritten(const JsonTree& parent, size_t index);
@@ -96,8 +93,8 @@ class JsonEditor {
   uint64_t drawn_ = 0;
   std::string bytes_;
   size_t slice_bytes_ = SIZE_MAX;
-  std::vector<Within> unwritten_;  // left for the next slice
-  boost::container::small_vector<Edit, 2> edits_;
+  std::vector<Within> unwritten_;                        // left for the next slice
+  boost::container::small_vector<ItemInText, 2> edits_;  // in `bytes_`; a removal has no value
   std::map<JsonId, std::pair<uint64_t, std::string_view>>
       anchors_;  // of objects that have got members
   // For each packed array, the indexes of the numbers that leave its runs.

@@ -23,10 +23,12 @@ std::expected<bool, std::string> JsonSource::Next(size_t bytes, int64_t /*now_ms
   if (!std::exchange(has_begun_items_, true)) {
     editor_.BeginDocument(parser_.tree(), bytes);
   } else if (!editor_.WriteMore()) {
-    return false;
+    if (items_.empty()) return false;
+    items_.MoveTo(slice, bytes);
+    return true;
   }
   if (!document_.ok()) return std::unexpected(document_.error().Reply(rules_));
-  editor_.MoveItemsTo(slice);
+  editor_.MoveItemsTo(items_);
   if (editor_.has_written_all()) parser_.tree() = nullptr;
   return true;
 }

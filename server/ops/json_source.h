@@ -1,5 +1,6 @@
 // The items of a large document, for the slices of a JSON.SET. Its whole text is parsed before the
-// first item, since a later member replaces an earlier one of its name.
+// first item, since a later member replaces an earlier one of its name. Then all items are made,
+// and then they are handed out in the order of their names.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +27,7 @@ class JsonSource final : public ItemSource {
   const cluster::ElementsChange no_items_{};
   JsonDocument document_{no_items_};
   JsonEditor editor_;
+  SortedItems items_;
 };
 
 }  // namespace cartwheel::server
