@@ -297,6 +297,10 @@ bool TeamReplica::ApplyAll(Time now) {
       for (size_t i = at; i < std::min(at + kKeysAhead, writes_.size()); ++i)
         ahead.push_back(writes_[i].ref);
       context_.store.prefetcher().Prefetch({ahead.data(), ahead.size()});
+      context_.store.prefetcher().PrefetchPagesAt([this, at](size_t key, Type) {
+        const PageRanges& pages = writes_[at + key].pages;
+        return pages.empty() ? std::nullopt : std::optional(pages[0].first);
+      });
     }
     if (Apply(writes_[at], now) != Applied::kYes) return false;
   }

@@ -30,19 +30,28 @@ void Prefetcher::Prefetch(std::span<const KeyRef> keys) {
     records_.trees().PrefetchLeaf(PartitionOf(SlotIn(store_key)), store_key);
 }
 
-void Prefetcher::PrefetchPages(const std::function<std::string_view(size_t, Type)>& item_of) {
+void Prefetcher::PrefetchPagesOfCommands(const std::function<Arguments(size_t)>& arguments_of) {
+  PrefetchPagesAt([&arguments_of](size_t key, Type type) -> std::optional<ItemPlace> {
+    if (type <= Type::kList || type >= Type::kJson) return std::nullopt;
+    // Most commands on a stream look at its end.
+    if (type == Type::kStream) return ItemPlace(kOrderOfStreamHead);
+    // The item's name follows the key, but in ZADD a score comes first.
+    const auto [first, second] = arguments_of(key);
+    const std::string_view item = type == Type::kSortedSet && !second.empty() ? second : first;
+    return item.empty() ? std::nullopt : std::optional(ItemPlaceOf(type, item));
+  });
+}
+
+void Prefetcher::PrefetchPagesAt(
+    const std::function<std::optional<ItemPlace>(size_t, Type)>& place_of) {
+  if (!pages_.has_any()) return;
   boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
   for (size_t i = 0; i < views_.size(); ++i) {
     const LargeCollection* const large = pages_.open().Find(views_[i]);
-    if (large == nullptr || large->type <= Type::kList || large->type >= Type::kJson) continue;
-    ItemPlace place(kOrderOfStreamHead);  // most commands on a stream look at its end
-    if (large->type != Type::kStream) {
-      const std::string_view item = item_of(i, large->type);
-      if (item.empty()) continue;
-      place = ItemPlaceOf(large->type, item);
-    }
-    if (!items.empty() && items.back() == std::pair(large, place)) continue;
-    large->directory.Prefetch(items.emplace_back(large, place).second);
+    const auto place = large == nullptr ? std::nullopt : place_of(i, large->type);
+    if (!place) continue;
+    if (!items.empty() && items.back() == std::pair(large, *place)) continue;
+    large->directory.Prefetch(items.emplace_back(large, *place).second);
   }
   views_.clear();
   for (const auto& [large, place] : items) {

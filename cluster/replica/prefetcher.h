@@ -2,7 +2,9 @@
 // that the waits for memory overlap. It changes no data.
 #pragma once
 
+#include <array>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,10 +22,12 @@ class Prefetcher {
   explicit Prefetcher(PageStore& pages) : records_(pages.records()), pages_(pages) {}
 
   void Prefetch(std::span<const KeyRef> keys);
-  // Prefetches pages of the large collections among the keys of the last call of Prefetch.
-  // `item_of` gets a key's index in that call, and returns the name of the item that the command
-  // probably uses, or an empty name if it has no guess.
-  void PrefetchPages(const std::function<std::string_view(size_t key, Type type)>& item_of);
+  // These prefetch pages of the large collections among the keys of the last call of Prefetch.
+  // Their functions get a key's index in that call. `arguments_of` returns the two arguments behind
+  // the key in its command, or empty ones.
+  using Arguments = std::array<std::string_view, 2>;
+  void PrefetchPagesOfCommands(const std::function<Arguments(size_t key)>& arguments_of);
+  void PrefetchPagesAt(const std::function<std::optional<ItemPlace>(size_t key, Type)>& place_of);
 
  private:
   RecordStore& records_;

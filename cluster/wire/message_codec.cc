@@ -2,6 +2,7 @@
 
 #include <array>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -31,9 +32,9 @@ constexpr auto kMessageRows = [] {
   return rows;
 }();
 
-// Returns the first argument after the command's name in a Forward, which is usually the command's
-// key. Returns nullopt if there is no such argument, or the bytes are ill-formed.
-std::optional<KeyRef> FirstArgumentOf(const Frame& timed_forward) {
+// Adds the first argument after the command's name in a Forward, which is usually the command's
+// key. Adds nothing if there is no such argument, or the bytes are ill-formed.
+void AddFirstArgument(const Frame& timed_forward, Ahead& ahead) {
   constexpr size_t kTimesAndSequence = 3 * sizeof(uint64_t);
   constexpr size_t kProtocolAndLevels = 7;
   ByteReader head(timed_forward.payload);
@@ -45,8 +46,10 @@ std::optional<KeyRef> FirstArgumentOf(const Frame& timed_forward) {
   std::string_view name;
   MessageReader in(head.Rest());
   in.Value(seen).Varint(arguments).Bytes(name).Bytes(key.key);
-  const bool is_sound = in.ok() && arguments >= 2 && key.database < kMaxDatabases;
-  return is_sound ? std::optional(key) : std::nullopt;
+  if (!in.ok() || arguments < 2 || key.database >= kMaxDatabases) return;
+  ahead.keys.push_back(key);
+  for (std::string_view& next : ahead.arguments.emplace_back() | std::views::take(arguments - 2))
+    in.Bytes(next);
 }
 
 }  // namespace
@@ -113,8 +116,9 @@ std::vector<Frame> FramesOf(const Together& message) {
   return frames;
 }
 
-size_t LookAhead(std::string_view input, size_t count, std::vector<KeyRef>& keys) {
-  keys.clear();
+size_t LookAhead(std::string_view input, size_t count, Ahead& ahead) {
+  ahead.keys.clear();
+  ahead.arguments.clear();
   size_t frames = 0;
   for (; frames < count; ++frames) {
     const auto frame = PeekFrame(input);
@@ -123,9 +127,10 @@ size_t LookAhead(std::string_view input, size_t count, std::vector<KeyRef>& keys
       RequestId id{};
       KeyRef key;
       if (!MessageReader(frame->payload).U64(id).Value(key).ok()) break;
-      keys.push_back(key);
+      ahead.keys.push_back(key);
+      ahead.arguments.emplace_back();
     } else if (frame->type == Forward::kTimedType) {
-      if (const auto key = FirstArgumentOf(*frame)) keys.push_back(*key);
+      AddFirstArgument(*frame, ahead);
     }
     input.remove_prefix(kFrameHead + frame->payload.size());
   }

@@ -3,6 +3,7 @@
 // Hello may end with fields that a later release has added.
 #pragma once
 
+#include <array>
 #include <expected>
 #include <string>
 #include <string_view>
@@ -61,8 +62,13 @@ std::string_view NameOfMessage(uint8_t type);
 // these frames, so decoding them cannot fail.
 std::vector<Frame> FramesOf(const Together& message);
 
-// Replaces `keys` with views of the keys in the next `count` frames of `input`, without decoding
-// the frames, so that the caller can prefetch the keys. Returns how many frames it has looked at.
-size_t LookAhead(std::string_view input, size_t count, std::vector<KeyRef>& keys);
+struct Ahead {
+  std::vector<KeyRef> keys;
+  // For each key: the next two arguments of its command, or empty ones.
+  std::vector<std::array<std::string_view, 2>> arguments;
+};
+// Replaces `ahead` with views into the next `count` frames of `input`, without decoding the frames,
+// so that the caller can prefetch what they need. Returns how many frames it has looked at.
+size_t LookAhead(std::string_view input, size_t count, Ahead& ahead);
 
 }  // namespace cartwheel::cluster

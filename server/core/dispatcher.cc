@@ -194,12 +194,9 @@ size_t Dispatcher::PrefetchKeys(const Session& session, std::string_view input) 
   for (const std::string_view key : arguments_ahead_)
     keys_ahead_.push_back({session.database, key});
   parts_.replica.prefetcher().Prefetch(keys_ahead_);
-  if (!parts_.replica.pages().has_any()) return bytes;
-  parts_.replica.prefetcher().PrefetchPages([&](size_t key, cluster::Type type) {
+  parts_.replica.prefetcher().PrefetchPagesOfCommands([&](size_t key) {
     const std::string_view first = resp::ArgumentBehind(input, arguments_ahead_[key]);
-    const std::string_view second = resp::ArgumentBehind(input, first);
-    // The item's name follows the key, but in ZADD a score comes first.
-    return type == cluster::Type::kSortedSet && !second.empty() ? second : first;
+    return std::array{first, resp::ArgumentBehind(input, first)};
   });
   return bytes;
 }

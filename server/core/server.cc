@@ -160,9 +160,12 @@ void Server::ReceiveFromPeer(cluster::NodeId peer, const cluster::Message& messa
 
 size_t Server::PrefetchForPeers(std::string_view frames) {
   constexpr size_t kFramesAhead = 16;
-  const size_t looked_at = cluster::LookAhead(frames, kFramesAhead, keys_ahead_);
-  if (keys_ahead_.size() > 1)
-    replica_.prefetcher().Prefetch(keys_ahead_);  // a single key gains nothing
+  const size_t looked_at = cluster::LookAhead(frames, kFramesAhead, ahead_);
+  if (ahead_.keys.size() > 1) {  // a single key gains nothing
+    replica_.prefetcher().Prefetch(ahead_.keys);
+    replica_.prefetcher().PrefetchPagesOfCommands(
+        [this](size_t key) { return ahead_.arguments[key]; });
+  }
   return std::max<size_t>(looked_at, 1);
 }
 

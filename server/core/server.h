@@ -17,7 +17,7 @@
 
 #include "cluster/members/gossip.h"
 #include "cluster/replica/replica.h"
-#include "cluster/wire/message.h"
+#include "cluster/wire/message_codec.h"
 #include "server/blocks/block_runner.h"
 #include "server/blocks/scripts.h"
 #include "server/blocks/shared_functions.h"
@@ -151,7 +151,7 @@ class Server {
   Parts parts_;
 
   int64_t next_inspection_us_ = 0;
-  std::vector<cluster::KeyRef> keys_ahead_;  // scratch, reused
+  cluster::Ahead ahead_;  // scratch, reused
 };
 
 }  // namespace cartwheel::server

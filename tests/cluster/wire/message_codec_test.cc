@@ -154,14 +154,31 @@ TEST(MessageCodec, LookingAheadFindsTheKeysOfWholeFrames) {
   const std::string read = Encoded(Read{.ref = {2, "asked"}});
   const std::string copy = Encoded(Replicate{.ref = {0, "brought"}});
   const std::string bytes = read + Encoded(Ping{7}) + copy;
-  std::vector<KeyRef> keys = {{0, "of an earlier call"}};
-  EXPECT_EQ(LookAhead(bytes, 16, keys), 3U);
-  EXPECT_EQ(keys, (std::vector<KeyRef>{{2, "asked"}, {0, "brought"}}));
-  EXPECT_EQ(LookAhead(bytes, 2, keys), 2U);
-  EXPECT_EQ(keys.size(), 1U);
+  Ahead ahead{.keys = {{0, "of an earlier call"}}, .arguments = {{}}};
+  EXPECT_EQ(LookAhead(bytes, 16, ahead), 3U);
+  EXPECT_EQ(ahead.keys, (std::vector<KeyRef>{{2, "asked"}, {0, "brought"}}));
+  EXPECT_EQ(ahead.arguments.size(), 2U);
+  EXPECT_EQ(LookAhead(bytes, 2, ahead), 2U);
+  EXPECT_EQ(ahead.keys.size(), 1U);
   for (size_t size = 0; size < bytes.size(); ++size) {
-    EXPECT_LT(LookAhead(std::string_view(bytes).substr(0, size), 16, keys), 3U);
+    EXPECT_LT(LookAhead(std::string_view(bytes).substr(0, size), 16, ahead), 3U);
   }
+}
+
+TEST(MessageCodec, LookingAheadFindsTheArgumentsBehindAForwardedKey) {
+  const auto forwarded = [](std::vector<std::string_view> arguments) {
+    Forward forward;
+    forward.arguments = std::move(arguments);
+    forward.within_us = 1;
+    return Encoded(forward);
+  };
+  const std::string bytes = forwarded({"GET", "a"}) + forwarded({"PING"}) +
+                            forwarded({"SADD", "b", "member"}) +
+                            forwarded({"ZADD", "c", "1", "first", "2", "second"});
+  Ahead ahead;
+  EXPECT_EQ(LookAhead(bytes, 16, ahead), 4U);
+  EXPECT_EQ(ahead.keys, (std::vector<KeyRef>{{0, "a"}, {0, "b"}, {0, "c"}}));
+  EXPECT_EQ(ahead.arguments, (decltype(ahead.arguments){{"", ""}, {"member", ""}, {"1", "first"}}));
 }
 
 // The first nodes said nothing of clients, the next ones had no challenge, then some counted no
