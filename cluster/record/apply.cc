@@ -1,8 +1,10 @@
 #include "cluster/record/apply.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "cluster/record/removed.h"
+#include "cluster/record/retraction.h"
 #include "cluster/record/shown_dots.h"
 #include "storage/mutation.h"
 
@@ -62,28 +64,32 @@ bool MayForget(const Container& container, const Floor& floor) {
          });
 }
 
-bool ReplacesAll(const Container& copy, const Container& local, const ReceivedDots& received) {
-  const auto has_only_strings = [](const Container& each) {
-    return each.counter.empty() && each.elements.empty() && each.element_counters.empty() &&
-           !each.paging && each.decision == 0;
+[[gnu::flatten]] bool Replaces(const Container& copy, const Container& local,
+                               const ReceivedDots& received) {
+  const auto has_items = [](const Container& each) {
+    return !each.elements.empty() || !each.element_counters.empty() || each.paging;
   };
-  if (copy.versions.size() != 1 || !has_only_strings(copy) || !has_only_strings(local))
+  if (has_items(copy) || has_items(local) || copy.versions.size() > 1 ||
+      copy.decision < local.decision || copy.context == local.context ||
+      !copy.context.Includes(local.context) || HasRetractions(copy.context) ||
+      (local.context.empty() && copy.IsDeleted()))
     return false;
-  const Dot dot = copy.versions[0].dot;
-  return !local.context.Covers(dot) && copy.context.Includes(local.context) && !received.Has(dot);
-}
-
-bool OnlyCountsOn(const Container& copy, const Container& local) {
-  const auto is_a_string = [](const Container& each) {
-    return each.elements.empty() && each.element_counters.empty() && !each.paging;
+  const auto stays = [&](const Version& version) {
+    if (IsOutdated(version, copy.decision)) return false;
+    return local.context.Covers(version.dot) ? std::ranges::contains(local.versions, version)
+                                             : !WasRemoved(version, &local, received);
   };
-  const auto goes_on = [](const Counter::Entry& theirs, const Counter::Entry& ours) {
-    return theirs.first == ours.first && theirs.reset == ours.reset && theirs.total >= ours.total;
+  const auto is_overtaken = [&](const Counter::Entry& ours) {
+    const Counter::Entry* const theirs = copy.counter.Find(ours.first);
+    return theirs != nullptr && theirs->total >= ours.total &&
+           std::tie(theirs->reset, theirs->reset_by) >= std::tie(ours.reset, ours.reset_by);
   };
-  return local.counter.IsLive() && is_a_string(copy) && is_a_string(local) &&
-         copy.decision == local.decision && copy.versions == local.versions &&
-         std::ranges::equal(copy.counter.entries(), local.counter.entries(), goes_on) &&
-         copy.counter != local.counter && copy.context.Includes(local.context);
+  const auto was_removed = [&](const Counter::Entry& theirs) {
+    return theirs.reset != theirs.total && WasRemoved(theirs, &local.counter, received);
+  };
+  return std::ranges::all_of(copy.versions, stays) &&
+         std::ranges::all_of(local.counter.entries(), is_overtaken) &&
+         std::ranges::none_of(copy.counter.entries(), was_removed);
 }
 
 }  // namespace cartwheel::cluster

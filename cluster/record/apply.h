@@ -41,13 +41,9 @@ bool ForgetResetCounts(Container& container, const Floor& floor);
 // with a counter entry of a former actor (floor.h) has to stay.
 bool MayForget(const Container& container, const Floor& floor);
 
-// Whether the result of ApplyCopy would be the copy itself, as it is for nearly every SET: the copy
-// has one new string version, whose writer has seen all writes that `local` knows.
-bool ReplacesAll(const Container& copy, const Container& local, const ReceivedDots& received);
-
-// Whether the copy differs from `local` only by further increments in the same counter entries, as
-// after nearly every INCR. The result of ApplyCopy is then `local` with the copy's context, and
-// with the copy's counter merged into its own.
-bool OnlyCountsOn(const Container& copy, const Container& local);
+// Whether the result of ApplyCopy would be the copy itself, and differ from `local`. It says so
+// only of strings, counters and tombstones, and does for nearly every write of these that a
+// follower gets from the log. `local` is empty if there is no record.
+bool Replaces(const Container& copy, const Container& local, const ReceivedDots& received);
 
 }  // namespace cartwheel::cluster

@@ -187,10 +187,27 @@ void Seen::Join(const Seen& other) {
   counter.Join(other.counter);
 }
 
+void Seen::Assign(const Container& container) {
+  context = container.context;
+  counter = container.counter;
+  counter.DropResets();
+  in_pages = container.paging ? std::optional(Dot{}) : std::nullopt;
+  element_counters.clear();
+  if (!in_pages && !container.element_counters.empty())
+    element_counters = WithoutResets(container.element_counters);
+}
+
+void Seen::clear() {
+  context.clear();
+  counter.clear();
+  element_counters.clear();
+  in_pages.reset();
+}
+
 Seen SeenOf(const Container& container) {
-  if (container.paging) return {container.context, container.counter.WithoutResets(), {}, Dot{}};
-  return {container.context, container.counter.WithoutResets(),
-          WithoutResets(container.element_counters)};
+  Seen seen;
+  seen.Assign(container);
+  return seen;
 }
 
 Container ContainerOf(const Seen& seen) {
@@ -263,8 +280,8 @@ Container Sync(const Container& a, const Container& b) {
 void NoteDecision(Container& container, DecisionNumber decision) {
   container.decision = std::max(container.decision, decision);
   if (container.decision == 0 || IsPlanted(Mutation::kKeepsForks)) return;
-  const auto is_outdated = [term = TermOf(container.decision)](const Version& version) {
-    return version.is_decided() && TermOf(version.value_dot.number) < term;
+  const auto is_outdated = [&](const Version& each) {
+    return IsOutdated(each, container.decision);
   };
   auto& versions = container.versions;
   versions.erase(std::remove_if(versions.begin(), versions.end(), is_outdated), versions.end());

@@ -169,6 +169,9 @@ struct Seen {
 
   // The counters need no check here: a counter that has entries also has dots in the context.
   bool empty() const { return context.empty() && !in_pages; }
+  // Makes it SeenOf(container), in the memory that it has.
+  void Assign(const Container& container);
+  void clear();
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;
 };
@@ -184,9 +187,12 @@ std::optional<Seen> SeenIn(Container container);
 // merges the pages when it stores them.
 Container Sync(const Container& a, const Container& b);
 
-// Raises `container.decision` to `decision`, and drops the versions that decisions of earlier terms
-// have written. Such a version is obsolete: if it had been acknowledged, the later decision would
-// have seen and replaced it.
+// Whether a decision of an earlier term than `decision` has written the version. If the version had
+// been acknowledged, the later decision would have seen and replaced it.
+inline bool IsOutdated(const Version& version, DecisionNumber decision) {
+  return version.is_decided() && TermOf(version.value_dot.number) < TermOf(decision);
+}
+// Raises `container.decision` to `decision`, and drops the versions that are outdated then.
 void NoteDecision(Container& container, DecisionNumber decision);
 
 // Removes the versions and elements that `seen` covers, resets the increments in `seen`, and adds

@@ -359,6 +359,16 @@ bool StaysPacked(const ContainerReader& in, const Container& so_far, PackedEleme
   return !packed.empty();
 }
 
+// Reads all that a string has. Flattened, so that the reader stays in registers.
+[[gnu::flatten]] void TakeString(ContainerReader& in, bool has_counter, Container& out) {
+  ContainerReader own = in;
+  TakeContext(own, out.context, out.decision);
+  for (uint64_t versions = own.Varint(); versions > 0 && own.ok(); --versions)
+    TakeVersion(own, out.versions.emplace_back());
+  if (has_counter) TakeCounter(own, /*of_item=*/false, out.counter);
+  in = own;
+}
+
 // Reads one container. If `packed` is not nullptr and the items of a collection can stay packed,
 // they go into `packed` and are not decoded.
 void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
@@ -374,11 +384,7 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
     return in.Fail(ContainerFault::kMalformed);
   }
   out.own_contiguous = (head & kOwnContiguous) != 0;
-  TakeContext(in, out.context, out.decision);
-  for (uint64_t versions = in.Varint(); versions > 0 && in.ok(); --versions) {
-    TakeVersion(in, out.versions.emplace_back());
-  }
-  if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, out.counter);
+  TakeString(in, (head & kHasCounter) != 0, out);
   if (format >= kElementsFormat) {
     TakeElementCounters(in, out.element_counters);
     const bool is_plain =
@@ -538,6 +544,16 @@ size_t RecordBytesOf(const Value& value) {
 
 bool PeekMayBeHidden(std::string_view record) {
   return record.empty() || (static_cast<uint8_t>(record[0]) & kMayBeHidden) != 0;
+}
+
+bool PeekMayBeDecided(std::string_view record, const ActorTable& actors) {
+  if (PeekIsSpliced(record)) return true;
+  ContainerReader in(record, &actors);
+  in.Byte();
+  Context context;
+  DecisionNumber decision = 0;
+  TakeContext(in, context, decision);
+  return decision != 0 || !in.ok();
 }
 
 void EncodeToMessage(const Container& container, std::string& out) {

@@ -105,6 +105,9 @@ size_t RecordBytesOf(const Value& value);
 // or expiring key. It reads one flag of the first byte, and does not verify the record. So a caller
 // can choose the records that are worth decoding without reading large ones to their end.
 bool PeekMayBeHidden(std::string_view record);
+// Returns false if the record's context shows that no decision has written its key. It reads no
+// further, and does not verify the record.
+bool PeekMayBeDecided(std::string_view record, const ActorTable& actors);
 // Whether the record is the root of a key with pages. It reads only the first byte, unverified.
 inline bool PeekIsRoot(std::string_view record) {
   const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;

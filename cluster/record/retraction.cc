@@ -59,7 +59,7 @@ void Retract(Context& context, const Element& field) {
 
 void DropRetracted(Container& container) {
   const Context& context = container.context;
-  if (context.empty() || context.intervals().back().actor != kRetractions) return;
+  if (!HasRetractions(context)) return;
   const auto gone = std::ranges::remove_if(container.versions, [&](const Version& each) {
     return context.Covers(RetractionOf(each.hlc)) || context.Covers(RetractionOfValue(each));
   });

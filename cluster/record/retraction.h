@@ -26,6 +26,10 @@ constexpr Dot RetractionOf(Hlc time) {
   return {kRetractions, time.bits};
 }
 
+inline bool HasRetractions(const Context& context) {
+  return !context.empty() && context.intervals().back().actor == kRetractions;
+}
+
 // These add a retraction of the string's or the field's value to `context`. A context never
 // shrinks, so they do nothing once it has 8 retractions (for a string) or 256 (for a field).
 void Retract(Context& context, const Version& version);

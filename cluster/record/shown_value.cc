@@ -103,7 +103,11 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
   }
   const std::optional<int64_t> base = winner == nullptr ? 0 : IntegerIn(winner->bytes);
   if (!base) return value;
-  text = std::to_string(container.counter.Sum(*base));
+  constexpr size_t kMostDigits = 20;
+  char digits[kMostDigits];
+  const char* const end = std::to_chars(digits, std::end(digits), container.counter.Sum(*base)).ptr;
+  text.clear();
+  text.append(digits, static_cast<size_t>(end - digits));
   value.bytes = text;
   return value;
 }

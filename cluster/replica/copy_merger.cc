@@ -7,7 +7,6 @@
 #include "cluster/record/container_codec.h"
 #include "cluster/record/pages.h"
 #include "cluster/record/removed.h"
-#include "cluster/record/shown_value.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/page_merger.h"
 #include "storage/mutation.h"
@@ -52,7 +51,6 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   records_.LoadToChange(record);
   if (record.state == StoredRecord::State::kDamaged) DropDamaged(record);
   if (record.state == StoredRecord::State::kDamaged) return std::unexpected(Refusal::kFailed);
-  const std::optional<Value> shown_before = ShownValue(record.container, now_ms, text_before_);
   const Partition partition = record.partition();
   const bool behind = records_.vnodes().IsBehind(partition, copy.context) ||
                       std::ranges::any_of(dots, [&](Dot dot) {
@@ -61,24 +59,16 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   if (behind) records_.RotateAll();
   ObserveTerm(partition, copy);
   NoteLateWrites(record, copy);
-  if (records_.ownership().Owns(partition) &&
-      ReplacesAll(copy, record.container, records_.vnodes().Of(partition).received)) {
+  if (!records_.ownership().alone && records_.ownership().Owns(partition) &&
+      Replaces(copy, record.container, records_.vnodes().Of(partition).received)) {
     ReceiveAll(partition, copy.context, dots);
-    const bool changed = ShownValue(copy, now_ms, text_) != shown_before;
     NoteMerged(record, copy, dots, cause);
     record.container.versions = copy.versions;
+    record.container.counter = copy.counter;
     record.container.context = copy.context;
+    record.container.decision = copy.decision;
     records_.Save(record, now_ms);
-    return changed;
-  }
-  if (OnlyCountsOn(copy, record.container)) {
-    ReceiveAll(partition, copy.context, dots);
-    const bool changed = ShownValue(copy, now_ms, text_) != shown_before;
-    NoteMerged(record, copy, dots, cause);
-    record.container.counter.Join(copy.counter);
-    record.container.context = copy.context;
-    records_.Save(record, now_ms);
-    return changed;
+    return true;
   }
   if (copy.paging || record.container.paging) {
     const auto paged = MergePaged(record, copy, dots, std::nullopt, now_ms, kNoNode, cause);
@@ -93,7 +83,6 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   const bool exists = record.state != StoredRecord::State::kAbsent;
   const bool nothing_new = !merged || (exists && *merged == record.container);
   if (nothing_new) return false;
-  const bool changed = ShownValue(*merged, now_ms, text_) != shown_before;
   NoteMerged(record, *merged, dots, cause);
   record.container = *std::move(merged);
   if (records_.ownership().alone && record.container.IsDeleted()) {
@@ -101,7 +90,7 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   } else {
     records_.Save(record, now_ms);
   }
-  return changed;
+  return true;
 }
 
 std::optional<OwnedContainer> CopyMerger::WholeCopyOf(const KeyRef& ref, const Container& changed,

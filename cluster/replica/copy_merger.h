@@ -62,7 +62,7 @@ class CopyMerger {
   // --- Copies
 
   // Merges a copy, and counts `dots`, the writes that it brings, as received (apply.h). A change is
-  // noted in the feed with `cause`. Returns whether the visible value has changed, or a refusal:
+  // noted in the feed with `cause`. Returns whether the record has changed, or a refusal:
   //   kFailed  the record here is damaged, and no rebuild is going to mend it (losses.h);
   //   kFull    the merged record would exceed kMostRecordBytes, or RefuseValues is set;
   //   kBusy    a command holds the key (page_work.h), or it is open (open_keys.h).
@@ -164,11 +164,7 @@ class CopyMerger {
   std::vector<Partition> doubted_;
   bool refuses_values_ = false;
   MergeWatcher* watcher_ = nullptr;
-  // Buffers that each public call reuses. The two strings hold the value of a counter as text,
-  // before and after a merge.
-  StoredRecord record_;
-  std::string text_before_;
-  std::string text_;
+  StoredRecord record_;  // a buffer that each public call reuses
 };
 
 }  // namespace cartwheel::cluster

@@ -43,8 +43,8 @@ struct WriteOptions {
   // slot.
   std::optional<Hlc> time{};
   Decision decision{};
-  // True if the caller's `Loaded` buffer already holds this key and the replica has not changed
-  // since, so that the write need not load the key again.
+  // True if Replica::Load has put this key into the caller's buffer at `now_ms`, and the replica
+  // has not changed since, so that the write need not load the key again.
   bool is_loaded = false;
   // Whether the other owners accept a delta that they apply in place (delta.h). If so, the write
   // need not build a whole copy when it can build such a delta.

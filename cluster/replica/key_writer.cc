@@ -82,7 +82,7 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   } else {
     effect_.pages.assign(1, PageRange{});
   }
-  effect_.seen = SeenOf(record_.container);
+  effect_.seen.Assign(record_.container);
   if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
 }
 

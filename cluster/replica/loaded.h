@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
+#include <optional>
 #include <vector>
 
 #include "cluster/record/siblings.h"
@@ -16,8 +18,13 @@ namespace cartwheel::cluster {
 // which is cheaper than decoding them.
 enum class Items : uint8_t { kUnpacked, kMayStayPacked };
 
+// The result of a read: the value that a client sees, nullopt if the key is absent or expired, or
+// an error if the record is damaged.
+using ReadResult = std::expected<std::optional<Value>, ContainerFault>;
+
 struct Loaded {
   StoredRecord record;
+  ReadResult shown;  // what Replica::Load has returned
   // The key's siblings, the shown one first. Empty if the key has fewer than two versions.
   std::vector<SiblingHead> siblings;
 

@@ -105,8 +105,19 @@ bool Replica::IsEmpty() const {
 
 // ---- reading
 
+bool Replica::IsLastAsked(const KeyRef& ref) const {
+  return last_asked_.size() == kStoreKeyPrefix + ref.key.size() && last_asked_.ends_with(ref.key) &&
+         static_cast<Database>(last_asked_[sizeof(Slot)]) == ref.database;
+}
+
+// The view is valid until the next call.
+std::string_view Replica::StoreKeyOf(const KeyRef& ref) {
+  if (!IsLastAsked(ref)) EncodeStoreKey(ref, last_asked_);
+  return last_asked_;
+}
+
 void Replica::LoadPacked(const KeyRef& ref, StoredRecord& record) {
-  EncodeStoreKey(ref, record.store_key);
+  IsLastAsked(ref) ? void(record.store_key = last_asked_) : EncodeStoreKey(ref, record.store_key);
   records_->LoadPacked(record);
 }
 
@@ -140,7 +151,7 @@ void Replica::UniteWithChunks(const StoredRecord& root, int64_t now_ms, Value& f
 Replica::Shown Replica::Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items) {
   LoadPacked(ref, out.record);
   if (items == Items::kUnpacked) records_->Unpack(out.record);
-  return Look(out, now_ms);
+  return out.shown = Look(out, now_ms);
 }
 
 std::expected<const Container*, ContainerFault> Replica::LoadContainer(const KeyRef& ref,
@@ -153,35 +164,30 @@ std::expected<const Container*, ContainerFault> Replica::LoadContainer(const Key
 }
 
 size_t Replica::RecordBytes(const KeyRef& ref) {
-  EncodeStoreKey(ref, loaded_.record.store_key);
-  const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
+  const auto record = engine().Get(Keyspace::kData, StoreKeyOf(ref));
   return record ? record->size() : 0;
 }
 
 // A write gives the record a new dot. But it need not change the root of a large collection, and a
 // deletion may be forgotten. The partition's last receipt stands for such keys.
 uint64_t Replica::VersionOf(const KeyRef& ref) {
-  EncodeStoreKey(ref, loaded_.record.store_key);
-  const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
+  const auto record = engine().Get(Keyspace::kData, StoreKeyOf(ref));
   const bool shows_writes = record && (!pages().has_any() || pages().Find(ref) == nullptr);
-  const std::string_view bytes = record ? *record : std::string_view(loaded_.record.store_key);
+  const std::string_view bytes = record ? *record : StoreKeyOf(ref);
   return storage::KeyedHash(bytes) +
          (shows_writes ? 0 : vnodes().LastReceiptOf(PartitionOfKey(ref.key)));
 }
 
 bool Replica::IsDamaged(const KeyRef& ref) {
-  StoredRecord& record = loaded_.record;
-  EncodeStoreKey(ref, record.store_key);
-  const auto found = records_->Find(record.store_key);
+  const auto found = records_->Find(StoreKeyOf(ref));
   if (!found) return found.error() == StoredRecord::State::kDamaged;
   if (found->is_sound) return false;
-  records_->LoadPacked(record);
-  return record.state == StoredRecord::State::kDamaged;
+  LoadPacked(ref, loaded_.record);
+  return loaded_.record.state == StoredRecord::State::kDamaged;
 }
 
 bool Replica::MayExpire(const KeyRef& ref) {
-  EncodeStoreKey(ref, loaded_.record.store_key);
-  const auto record = engine().Get(Keyspace::kData, loaded_.record.store_key);
+  const auto record = engine().Get(Keyspace::kData, StoreKeyOf(ref));
   return record && PeekMayBeHidden(*record);
 }
 
@@ -230,9 +236,13 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     if (kind == Kind::kNone) continue;
     const bool is_as_read = std::exchange(is_loaded, false);
     if (!is_as_read) LoadPacked(ref, record);
+    const bool was_packed = !record.packed.empty();
     if (NeedsItems(change, options)) records_->Unpack(record);
     records_->PrepareToChange(record);
-    const Shown shown = Look(buffer, options.now_ms);
+    // The items may have turned out to be damaged.
+    if (!is_as_read || (was_packed && record.packed.empty()))
+      buffer.shown = Look(buffer, options.now_ms);
+    const Shown& shown = buffer.shown;
     if (buffer.siblings.size() > 1 &&
         (kind == Kind::kPut || kind == Kind::kSplice || kind == Kind::kDelete))
       out.replaced = buffer.siblings;
@@ -265,6 +275,8 @@ DecisionNumber Replica::TokenFor(const KeyRef& ref, Decision decision, int64_t n
 
 const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out) {
   if (promises_->promised(partition) == kNoTerm || !is_in_home_) return nullptr;
+  const auto stored = engine().Get(Keyspace::kData, StoreKeyOf(ref));
+  if (!stored || !PeekMayBeDecided(*stored, records_->ActorsOf(partition))) return nullptr;
   LoadPacked(ref, out.record);
   if (out.packed() != nullptr && out.packed()->type() == Type::kChunkedString)
     records_->Unpack(out.record);
@@ -351,6 +363,7 @@ storage::Result<Replica::Committed> Replica::Commit() {
     if (committed) incarnations_->runs().Marked();
   }
   loaded_.Trim();
+  GiveBackLarge(last_asked_);
   evictor_.OnCommit();
   reaper_.OnCommit();
   if (!committed) records_->feed().Note({}, Cause::kCommitFailed);

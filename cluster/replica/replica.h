@@ -113,9 +113,8 @@ class Replica {
 
   // ---- reading
 
-  // The result of a read: the value that a client sees, nullopt if the key is absent or expired, or
-  // an error if the record is damaged. The value's bytes are valid until the next change or Commit.
-  using Shown = std::expected<std::optional<Value>, ContainerFault>;
+  // The value's bytes are valid until the next change or Commit.
+  using Shown = cluster::ReadResult;
   Shown Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items = Items::kUnpacked);
   // As Load, for a caller that needs only the value and has no buffer of its own.
   Shown Read(const KeyRef& ref, int64_t now_ms) { return Load(ref, now_ms, loaded_); }
@@ -165,8 +164,7 @@ class Replica {
   // node with peers returns the number of `decision`, which is 0 if the command is no decision.
   DecisionNumber TokenFor(const KeyRef& ref, Decision decision, int64_t now_ms);
   // Returns the key's container if a decision has written the key (Container::IsDecided), or else
-  // nullptr. Outside of the home region, and in a partition that never had a term, it returns
-  // nullptr without loading anything.
+  // nullptr, and then `out` may hold anything. Outside of the home region it is always nullptr.
   const Container* LoadIfDecided(const KeyRef& ref, Partition partition, Loaded& out);
   bool IsDecided(const KeyRef& ref, Partition partition) {
     return LoadIfDecided(ref, partition, loaded_) != nullptr;
@@ -234,6 +232,8 @@ class Replica {
           const Options& options, bool is_new);
 
   const Ownership& ownership() const { return records_->ownership(); }
+  std::string_view StoreKeyOf(const KeyRef& ref);
+  bool IsLastAsked(const KeyRef& ref) const;
   void LoadPacked(const KeyRef& ref, StoredRecord& record);
   bool NeedsItems(const Change& change, const WriteOptions& options) const;
   Shown Look(Loaded& loaded, int64_t now_ms);
@@ -260,7 +260,9 @@ class Replica {
   ItemWriter items_;
   bool syncs_next_commit_ = false;
   bool is_in_home_ = true;
-  Loaded loaded_;     // the buffer for calls whose caller passes none
+  Loaded loaded_;  // the buffer for calls whose caller passes none
+  // The store key of the last question, such as IsDamaged. Several precede a write in a cluster.
+  std::string last_asked_;
   std::string text_;  // a reused buffer for the value of a counter as text
   // The values, as text, of the counters that were read since the last Commit. The results of Load
   // point into these strings.

@@ -26,7 +26,8 @@ void PendingWrites::AddWrite(Call& call, cluster::RequestId id, const cluster::K
   write.id = id;
   write.database = ref.database;
   write.key.assign(ref.key.begin(), ref.key.end());
-  write.seen = std::exchange(effect.seen, {});
+  write.seen = std::move(effect.seen);
+  effect.seen.clear();
   for (const cluster::Dot dot : effect.dots) {
     if (write.dots.empty() || write.dots.back().actor != dot.actor)
       write.dots.push_back({partition, dot.actor, dot.number, dot.number});

@@ -1,6 +1,12 @@
 #include "cluster/record/apply.h"
 
+#include <array>
+#include <vector>
+
 #include <gtest/gtest.h>
+
+#include "cluster/base/rendezvous.h"
+#include "cluster/record/retraction.h"
 
 namespace cartwheel::cluster::apply_test {
 namespace {
@@ -87,6 +93,80 @@ TEST(ApplyCopy, CountsThatWereForgottenArriveReset) {
   // The entry goes on where its actor never forgot it.
   Increment(counted, {kA, 2}, 3);
   EXPECT_EQ(ApplyCopy(&*applied, counted, UpTo(1, 1), {})->counter.Sum(), 3);
+}
+
+TEST(Replaces, HoldsOfEachKindOfWriteThatFollowsTheRecord) {
+  Container record;
+  uint64_t number = 0;
+  const auto follows = [&](const auto& write) {
+    const Container local = record;
+    write(Dot{kA, ++number});
+    return Replaces(record, local, UpTo(number - 1, 0)) && !Replaces(record, record, {}) &&
+           !Replaces(local, record, {});
+  };
+  const auto set = [&](Dot dot) {
+    DiscardAll(record);
+    Put(record, {.dot = dot, .value_dot = dot, .hlc = {}, .bytes = "1"});
+  };
+  EXPECT_TRUE(follows([&](Dot dot) { Increment(record, dot, 1); }));
+  EXPECT_TRUE(follows(set));
+  EXPECT_TRUE(follows([&](Dot dot) { Increment(record, dot, -1); }));
+  EXPECT_TRUE(follows([&](Dot dot) {
+    DiscardAll(record);
+    NoteDeletion(record, dot);
+    NoteDecision(record, 7);
+  }));
+  EXPECT_TRUE(follows(set));
+}
+
+// Three owners write one key, and get copies of any age. Now and then one forgets its record.
+TEST(Replaces, HoldsOnlyIfAMergeGivesTheCopy) {
+  struct Owner {
+    Container record;
+    ReceivedDots received;
+    uint64_t number = 0;
+  };
+  int short_ways = 0;
+  for (uint64_t seed = 1; seed <= 3000; ++seed) {
+    uint64_t state = seed;
+    const auto below = [&state](uint64_t bound) { return NextRandom(state) % bound; };
+    std::array<Owner, 3> owners;
+    std::vector<std::pair<Container, Dot>> copies;
+    for (int step = 0; step < 30; ++step) {
+      const uint64_t index = below(owners.size());
+      auto& [record, received, number] = owners[index];
+      if (below(12) == 0) record = {};
+      if (!copies.empty() && below(3) != 0) {
+        auto [copy, dot] = below(2) == 0 ? copies.back() : copies[below(copies.size())];
+        const auto merged =
+            ApplyCopy(record.context.empty() ? nullptr : &record, copy, received, {});
+        if (Replaces(copy, record, received)) {
+          ++short_ways;
+          copy.own_contiguous = record.own_contiguous;
+          ASSERT_TRUE(merged == copy && copy != record) << "seed " << seed << ", step " << step;
+        }
+        if (merged) record = *merged;
+        received.Add(dot);
+        continue;
+      }
+      const Dot dot{ActorId{index + 1}, ++number};
+      const DecisionNumber decision = below(3) == 0 ? (1 + below(3)) << kDecisionBits | 1 : 0;
+      const Version version{.dot = dot,
+                            .value_dot = decision == 0 ? dot : Dot{kDeciders, decision},
+                            .hlc = {1 + below(3)},
+                            .bytes = "5"};
+      const uint64_t kind = below(3);
+      if (below(20) == 0) Retract(record.context, version);
+      if (kind != 0 && below(5) != 0) DiscardAll(record);
+      if (kind != 0) NoteDecision(record, decision);
+      kind == 0   ? Increment(record, dot, 1)
+      : kind == 1 ? Put(record, version)
+                  : NoteDeletion(record, dot);
+      received.Add(dot);
+      copies.emplace_back(record, dot).first.own_contiguous = false;
+    }
+  }
+  EXPECT_GT(short_ways, 3000);
 }
 
 TEST(MayForget, OnlyWhatIsDeletedAndWithinTheFloor) {
