@@ -329,8 +329,8 @@ int RunNode(CommandLine command_line, const Supervisor::OnReady& on_ready) {
                 std::move(*store), BuildFeatures, ReadClocks());
   server.parts().tls = std::move(tls);
   if (!command_line.to_import.empty()) {
-    const std::string error =
-        server.parts().transfers.importer.BeginFile(command_line.to_import, nullptr);
+    const std::string error = server.parts().transfers.importer.BeginFile(
+        command_line.to_import, /*accepts_left_out=*/true, nullptr);
     if (!error.empty()) return Fail("--import: " + error);
   }
   UvLoop loop(server);

@@ -109,10 +109,7 @@ void Cutover::OnUsers(const Part& part, const FlatReply& list, Now now) {
 
 std::string Cutover::WhatIsLeftOut() const {
   constexpr size_t kMostNames = 10;
-  std::vector<std::string> all;
-  all.reserve(shared_.tally.counts.left_out.size());
-  for (const auto& [what, count] : shared_.tally.counts.left_out)
-    all.push_back(fmt::format("{} {}", count, what));
+  std::vector<std::string> all = shared_.tally.ListLeftOut();
   if (!missing_users_.empty()) {
     const auto names = missing_users_ | std::views::take(kMostNames) |
                        std::views::transform([](const std::string& name) { return Quoted(name); });

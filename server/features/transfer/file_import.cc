@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "server/text/config_text.h"
 #include "server/text/file.h"
@@ -82,7 +83,7 @@ std::expected<std::vector<ImportedFile>, std::string> OpenForImport(const std::s
 bool FileImport::Work(Now now, ImportStatus& status) {
   using enum ImportStatus::State;
   std::expected<bool, std::string> more = false;
-  if (loader_ != nullptr && needs_empty_ && loader_->queue().found_keys()) {
+  if (loader_ != nullptr && options_.needs_empty && loader_->queue().found_keys()) {
     more = std::unexpected(
         "there are keys already. Start without --import; DYN.IMPORT FILE adds to them");
   } else if (const std::string why = Failure(); !why.empty()) {
@@ -97,15 +98,28 @@ bool FileImport::Work(Now now, ImportStatus& status) {
   }
   ShowProgress(now);
   status.state = pass_ == Pass::kChecks ? kChecking : pass_ == Pass::kOver ? kDone : kLoading;
-  if (pass_ == Pass::kOver && CountUncertainKeys() > 0)
-    status.remark = fmt::format(
-        "an owner that does not answer may have uncertain writes of {} keys; import again when it "
-        "is back",
-        CountUncertainKeys());
+  if (pass_ == Pass::kOver) {
+    status.remark = WhatIsAmiss();
+    if (!tally_.counts.left_out.empty() && !options_.accepts_left_out)
+      more = std::unexpected(status.remark + ". All else is imported; ACCEPT makes that an OK");
+  }
   if (more) return *more;
   status.state = kFailed;
   status.error = more.error();
   return false;
+}
+
+// Returns "" if all of the files is here.
+std::string FileImport::WhatIsAmiss() const {
+  std::vector<std::string> all;
+  if (!tally_.counts.left_out.empty())
+    all.push_back(fmt::format("left out: {}", fmt::join(tally_.ListLeftOut(), ", ")));
+  if (const size_t keys = CountUncertainKeys(); keys > 0)
+    all.push_back(fmt::format(
+        "an owner that does not answer may have uncertain writes of {} keys; import again when it "
+        "is back",
+        keys));
+  return fmt::format("{}", fmt::join(all, "; "));
 }
 
 // Commands must not build on the keys that were here before either.

@@ -28,9 +28,13 @@ std::expected<std::vector<ImportedFile>, std::string> OpenForImport(const std::s
 
 class FileImport final : public Import {
  public:
-  // `needs_empty`: the import fails if this server has keys.
-  FileImport(Dialer& dialer, std::vector<ImportedFile> files, int databases, bool needs_empty)
-      : Import(dialer, databases), files_(std::move(files)), needs_empty_(needs_empty) {}
+  struct Options {
+    bool needs_empty = false;       // the import fails if this server has keys
+    bool accepts_left_out = false;  // else it fails at its end, if it has left something out
+  };
+
+  FileImport(Dialer& dialer, std::vector<ImportedFile> files, int databases, Options options)
+      : Import(dialer, databases), files_(std::move(files)), options_(options) {}
 
   bool Work(Now now, ImportStatus& status) override;
 
@@ -42,10 +46,11 @@ class FileImport final : public Import {
   void Begin(Pass pass, std::set<StoredKey> wanted = {});
   std::expected<bool, std::string> Read(ImportedFile& file, int64_t now_ms);
   std::expected<bool, std::string> EndFile(ImportedFile& file);
+  std::string WhatIsAmiss() const;
   void ShowProgress(Now now);
 
   std::vector<ImportedFile> files_;
-  bool needs_empty_;
+  Options options_;
   bool has_commands_ = false;
   Loader* loader_ = nullptr;  // after the first pass
   Pass pass_ = Pass::kChecks;

@@ -36,13 +36,14 @@ std::string Importer::BeginFrom(const SourceOptions& source, Session& caller) {
   return "";
 }
 
-std::string Importer::BeginFile(const std::string& path, Session* caller) {
+std::string Importer::BeginFile(const std::string& path, bool accepts_left_out, Session* caller) {
   if (import_ != nullptr) return WhyNotBegin();
   auto files = OpenForImport(path);
   if (!files) return files.error();
-  Begin(std::make_unique<FileImport>(dialer_, *std::move(files), config_.databases,
-                                     caller == nullptr),
-        path, ImportState::kChecking);
+  const FileImport::Options options{.needs_empty = caller == nullptr,
+                                    .accepts_left_out = accepts_left_out};
+  Begin(std::make_unique<FileImport>(dialer_, *std::move(files), config_.databases, options), path,
+        ImportState::kChecking);
   lifecycle_.set_loading(caller == nullptr);
   if (caller != nullptr) caller_ = Caller(clients_, *caller);
   return "";

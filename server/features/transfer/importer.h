@@ -35,7 +35,7 @@ class Importer {
   std::string BeginFrom(const SourceOptions& source, Session& caller);
   // ... or at the end. Without a caller it is --import: clients get LOADING meanwhile, and a
   // failure ends the server.
-  std::string BeginFile(const std::string& path, Session* caller);
+  std::string BeginFile(const std::string& path, bool accepts_left_out, Session* caller);
   std::string BeginCutover(const CutoverOptions& options, Session& caller);
   std::string Stop(Session& caller);
 

@@ -17,4 +17,12 @@ void Tally::LeaveOutKey(std::string_view type, const StoredKey& key) {
     LeaveOut("keys_" + std::string(type), NameOfKey(key.first, key.second));
 }
 
+std::vector<std::string> Tally::ListLeftOut() const {
+  std::vector<std::string> all;
+  all.reserve(counts.left_out.size());
+  for (const auto& [what, count] : counts.left_out)
+    all.push_back(std::to_string(count) + " " + what);
+  return all;
+}
+
 }  // namespace cartwheel::server

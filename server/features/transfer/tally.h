@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/client/key_map.h"
 
@@ -24,6 +25,8 @@ class Tally {
   // A key counts once, however often it comes.
   void LeaveOutKey(std::string_view type, const StoredKey& key);
   bool IsLeftOut(const StoredKey& key) const { return left_out_keys_.contains(KeyHash()(key)); }
+  // Returns each kind with its count, such as "2 keys_array".
+  std::vector<std::string> ListLeftOut() const;
 
   ImportCounts counts;
 

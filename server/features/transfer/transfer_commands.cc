@@ -98,8 +98,11 @@ void DynImportFrom(CommandContext& context, const Member& member, Transfers& tra
 void DynImportFile(CommandContext& context, const Member& member, Transfers& transfers) {
   const std::string path(context.args[2]);
   if (path.contains('\0')) return context.reply.Error("ERR the path holds a NUL");
+  const bool accepts = context.args.size() == 4 && EqualsIgnoreCase(context.args[3], "accept");
+  if (context.args.size() > 3 && !accepts)
+    return context.reply.Error("ERR syntax error; the only option is ACCEPT");
   if (MayTransfer(context, member))
-    ReplyIfRefused(context, transfers.importer.BeginFile(path, &context.session));
+    ReplyIfRefused(context, transfers.importer.BeginFile(path, accepts, &context.session));
 }
 
 void DynImportCutover(CommandContext& context, AccessControl& access, Transfers& transfers) {

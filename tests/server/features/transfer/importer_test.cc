@@ -29,10 +29,10 @@ class Importing : public ::testing::Test {
   static std::string FileOf(const std::string& server) {
     return *ReadFile(std::string(kTestsDirectory) + "/fuzz/corpus/source/" + server + ".rdb");
   }
-  std::string Import(const std::string& bytes) {
+  std::string Import(const std::string& bytes, const std::string& option = "") {
     const std::string path = directory_.path() + "/file";
     std::ofstream(path) << bytes;
-    redis_.Receive("operator", "DYN.IMPORT FILE " + path + "\r\n");
+    redis_.Receive("operator", "DYN.IMPORT FILE " + path + " " + option + "\r\n");
     redis_.Advance(200'000);
     return redis_.Take("operator");
   }
@@ -49,7 +49,8 @@ TEST_F(Importing, FilesOfOtherVersionsLoadAndForeignTypesAreCounted) {
                                               {"valkey-9.1", "7", 0}}) {
     SCOPED_TRACE(server);
     Ask("FLUSHALL");
-    EXPECT_EQ(Import(FileOf(server)), "+OK\r\n");
+    EXPECT_THAT(Import(FileOf(server)),
+                ::testing::StartsWith(foreign == 0 ? "+OK\r\n" : "-ERR left out: 1 keys_"));
     EXPECT_EQ(Ask("DBSIZE"), std::string("(integer) ") + keys);
     EXPECT_EQ(Ask("ZSCORE zset a"), "\"1.5\"");
     EXPECT_EQ(Ask("EXPIRETIME string"), "(integer) 4102444800");
@@ -117,9 +118,19 @@ TEST_F(Importing, CommandsDoNotBuildOnAKeyThatWasHereBefore) {
 }
 
 TEST_F(Importing, ASourceChangesNothingButKeys) {
-  EXPECT_EQ(Import(Commands({"CONFIG SET requirepass x", "SHUTDOWN", "BLPOP k 0"})), "+OK\r\n");
+  EXPECT_THAT(Import(Commands({"CONFIG SET requirepass x", "SHUTDOWN", "BLPOP k 0"})),
+              HasSubstr("left out: "));
   EXPECT_EQ(redis_.server().parts().config.requirepass, "");
   EXPECT_THAT(Ask("INFO import"), HasSubstr("import_left_out_commands_shutdown:1"));
+}
+
+TEST_F(Importing, WhatIsLeftOutIsAnErrorUnlessItIsAccepted) {
+  const std::string file = Commands({"SET a 1", "TS.ADD series 1 1"});
+  EXPECT_EQ(Import(file),
+            "-ERR left out: 1 commands_ts_add. All else is imported; ACCEPT makes that an OK\r\n");
+  EXPECT_EQ(Ask("GET a"), "\"1\"");
+  EXPECT_EQ(Import(file, "accept"), "+OK; left out: 1 commands_ts_add\r\n");
+  EXPECT_THAT(Import(file, "ACCEPT ALL"), HasSubstr("the only option is ACCEPT"));
 }
 
 TEST_F(Importing, AFlushNeverTakesKeysThatWereHereBefore) {
