@@ -125,7 +125,7 @@ TEST_F(Importing, ASourceChangesNothingButKeys) {
 }
 
 TEST_F(Importing, WhatIsLeftOutIsAnErrorUnlessItIsAccepted) {
-  const std::string file = Commands({"SET a 1", "TS.ADD series 1 1"});
+  const std::string file = Commands({"SET a 1", "TS.ADD series 1 1", "PFCOUNT visitors"});
   EXPECT_EQ(Import(file),
             "-ERR left out: 1 commands_ts_add. All else is imported; ACCEPT makes that an OK\r\n");
   EXPECT_EQ(Ask("GET a"), "\"1\"");
