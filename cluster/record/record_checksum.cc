@@ -11,11 +11,7 @@ namespace cartwheel::cluster {
 // two pieces needs a copy. A change of either piece still changes the result.
 uint32_t RecordChecksum(std::string_view store_key, std::string_view covered) {
   const XXH64_hash_t seed = XXH3_64bits(store_key.data(), store_key.size());
-  // The same hash. For a short record, choosing the instructions would cost more than the hash.
-  constexpr size_t kMostWithoutVectors = 240;
-  return static_cast<uint32_t>(covered.size() <= kMostWithoutVectors
-                                   ? XXH3_64bits_withSeed(covered.data(), covered.size(), seed)
-                                   : storage::ChecksumOf(covered, seed));
+  return static_cast<uint32_t>(storage::ChecksumOf(covered, seed));
 }
 
 }  // namespace cartwheel::cluster

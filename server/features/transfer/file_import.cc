@@ -101,7 +101,8 @@ bool FileImport::Work(Now now, ImportStatus& status) {
   if (pass_ == Pass::kOver) {
     status.remark = WhatIsAmiss();
     if (!tally_.counts.left_out.empty() && !options_.accepts_left_out)
-      more = std::unexpected(status.remark + ". All else is imported; ACCEPT makes that an OK");
+      more =
+          std::unexpected(status.remark + ". The import has run to its end; add ACCEPT to get OK");
   }
   if (more) return *more;
   status.state = kFailed;
@@ -109,7 +110,7 @@ bool FileImport::Work(Now now, ImportStatus& status) {
   return false;
 }
 
-// Returns "" if all of the files is here.
+// Returns what the import has left out or is not sure of, or "".
 std::string FileImport::WhatIsAmiss() const {
   std::vector<std::string> all;
   if (!tally_.counts.left_out.empty())

@@ -345,7 +345,7 @@ void Loader::RunOnKeys(ReplayedCommand& replayed, int64_t now_ms) {
   std::vector<std::string_view> args(replayed.args.begin(), replayed.args.end());
   const Command* const command = FindByArgs(args);
   // Redis logs PFCOUNT, since that renews an estimate in the value. Nothing is lost without it.
-  if (command != nullptr && command->HasFlag(kReadOnly) && source_ != Source::kLive) return;
+  if (command != nullptr && command->HasFlag(kReadOnly)) return;
   if (command == nullptr || command->parse == nullptr ||
       (command->flags & (kWrite | kBlocking)) != kWrite || !ArityMatches(*command, args.size()))
     return LeaveOutCommand(args);

@@ -126,8 +126,9 @@ TEST_F(Importing, ASourceChangesNothingButKeys) {
 
 TEST_F(Importing, WhatIsLeftOutIsAnErrorUnlessItIsAccepted) {
   const std::string file = Commands({"SET a 1", "TS.ADD series 1 1", "PFCOUNT visitors"});
-  EXPECT_EQ(Import(file),
-            "-ERR left out: 1 commands_ts_add. All else is imported; ACCEPT makes that an OK\r\n");
+  EXPECT_EQ(
+      Import(file),
+      "-ERR left out: 1 commands_ts_add. The import has run to its end; add ACCEPT to get OK\r\n");
   EXPECT_EQ(Ask("GET a"), "\"1\"");
   EXPECT_EQ(Import(file, "accept"), "+OK; left out: 1 commands_ts_add\r\n");
   EXPECT_THAT(Import(file, "ACCEPT ALL"), HasSubstr("the only option is ACCEPT"));
