@@ -72,7 +72,7 @@ void SortedRuns::NoteNeedless(uint32_t ordinal) {
   std::prev(behind)->needless.push_back(ordinal);
 }
 
-// With an eighth, the longest run takes about a millisecond.
+// A larger share would mean fewer passes over a run, but more entries to free in one turn.
 void SortedRuns::RemoveNeedless(const std::function<void(uint32_t)>& leave,
                                 const Entries& entries) {
   constexpr size_t kShare = 8;

@@ -189,8 +189,7 @@ void Seen::Join(const Seen& other) {
 
 void Seen::Assign(const Container& container) {
   context = container.context;
-  counter = container.counter;
-  counter.DropResets();
+  counter = container.counter.WithoutResets();
   in_pages = container.paging ? std::optional(Dot{}) : std::nullopt;
   element_counters.clear();
   if (!in_pages && !container.element_counters.empty())

@@ -11,6 +11,8 @@
 namespace cartwheel::cluster {
 namespace {
 
+constexpr size_t kMostDigits = 20;  // of an int64_t, with its sign
+
 // A collection has no single time of writing, so `written_at_ms` is the present.
 std::optional<Value> ShownCollection(const Container& container, int64_t now_ms) {
   if (!container.HoldsCollection()) return std::nullopt;
@@ -65,7 +67,6 @@ bool HasSiblingsThatUnite(const Container& container, int64_t now_ms) {
 }
 
 std::optional<int64_t> IntegerIn(std::string_view bytes) {
-  constexpr size_t kMostDigits = 20;
   if (bytes.empty() || bytes.size() > kMostDigits) return std::nullopt;
   int64_t number = 0;
   const char* const end = bytes.data() + bytes.size();
@@ -103,7 +104,6 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
   }
   const std::optional<int64_t> base = winner == nullptr ? 0 : IntegerIn(winner->bytes);
   if (!base) return value;
-  constexpr size_t kMostDigits = 20;
   char digits[kMostDigits];
   const char* const end = std::to_chars(digits, std::end(digits), container.counter.Sum(*base)).ptr;
   text.clear();

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "cluster/record/store_key.h"
+#include "storage/durable_engine.h"
 #include "storage/memory_engine.h"
+#include "tests/storage/storage_testing.h"
 
 namespace cartwheel::cluster::expiry_index_test {
 namespace {
@@ -39,6 +41,27 @@ TEST_F(ExpiryIndexTest, EntriesComeSoonestFirst) {
   index_.Add(100, "a");
   EXPECT_EQ(Expired(kMaxExpireAt), (Strings{"a", "b", "c", "d"}));
   EXPECT_EQ(index_.Earliest(), 100);
+}
+
+TEST(ExpiryIndexOnDisk, OnlyAnEntryThatWasFlushedLeavesATombstone) {
+  const storage::TempDirectory directory;
+  {
+    const auto engine = storage::OpenDurableEngine(directory.path(), {}).value();
+    ExpiryIndex index(*engine);
+    index.Add(100, "flushed");
+    index.Add(9000, "stays");
+    ASSERT_TRUE(engine->Commit() && engine->Flush());
+    index.Remove(100, "flushed");
+    for (ExpireAt at = 200; at < 300; ++at) {
+      index.Add(at, "lock");
+      ASSERT_TRUE(engine->Commit());
+      index.Remove(at, "lock");
+      ASSERT_TRUE(engine->Commit());
+    }
+    EXPECT_EQ(engine->persistence().dirty_keys, 1U);
+  }
+  const auto replayed = storage::OpenDurableEngine(directory.path(), {}).value();
+  EXPECT_EQ(ExpiryIndex(*replayed).Earliest(), 9000);
 }
 
 TEST_F(ExpiryIndexTest, AnEntryIsExpiredAfterItsMillisecond) {
