@@ -173,8 +173,8 @@ class Engine : public Reader {
   // Any bytes are a key, empty excluded; keys of any length up to 512 MiB. Values up to 512 MiB + 1
   // KiB.
   virtual void Put(Keyspace keyspace, std::string_view key, std::string_view value) = 0;
-  // As Put, for a key that the caller knows to be absent. If it is deleted before the next flush,
-  // nothing is left of it.
+  // As Put, for a key that the caller knows to be absent. If it is deleted before the next flush
+  // or snapshot, the engine need not keep a tombstone.
   virtual void Insert(Keyspace keyspace, std::string_view key, std::string_view value) {
     Put(keyspace, key, value);
   }

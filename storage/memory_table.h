@@ -9,8 +9,8 @@
 // The writes of a turn stand at once and are accepted or undone as a whole. Memory is given back
 // between turns only, so a value that was found stays until then.
 //
-// A key that comes and goes within the active generation, such as a lock, leaves no tombstone if it
-// is known to have been absent before.
+// A key that comes and goes within the active generation, such as a lock, needs no tombstone if it
+// is known to have been absent before. Layer::RemoveNeedless drops these.
 #pragma once
 
 #include <array>

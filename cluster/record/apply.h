@@ -41,9 +41,9 @@ bool ForgetResetCounts(Container& container, const Floor& floor);
 // with a counter entry of a former actor (floor.h) has to stay.
 bool MayForget(const Container& container, const Floor& floor);
 
-// Whether the result of ApplyCopy would be the copy itself, and differ from `local`. It says so
-// only of strings, counters and tombstones, and does for nearly every write of these that a
-// follower gets from the log. `local` is empty if there is no record.
+// Returns true only if ApplyCopy would give the copy itself, and the copy differs from `local`.
+// That holds for nearly every string, counter and tombstone that a follower gets from the log. It
+// returns false for a collection. `local` is empty if there is no record.
 bool Replaces(const Container& copy, const Container& local, const ReceivedDots& received);
 
 }  // namespace cartwheel::cluster
