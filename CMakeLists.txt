@@ -82,7 +82,10 @@ pkg_check_modules(LUAJIT REQUIRED IMPORTED_TARGET luajit)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.86)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(PUGIXML REQUIRED IMPORTED_TARGET pugixml)
+pkg_check_modules(HIGHWAY REQUIRED IMPORTED_TARGET libhwy)
+pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 find_package(spdlog REQUIRED)
+find_library(STEMMER_LIBRARY stemmer REQUIRED)
 find_library(LMDB_LIBRARY lmdb REQUIRED)
 find_library(RE2_LIBRARY re2 REQUIRED)  # on Debian 13, pkg-config takes many seconds to list all of Abseil
 find_library(LZF_LIBRARY lzf REQUIRED)
@@ -129,7 +132,8 @@ cartwheel_sources(server ${SERVER_SOURCES})
 cartwheel_precompile(server <fmt/format.h>)
 target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
   PRIVATE ${LZF_LIBRARY} PkgConfig::XXHASH PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT
-    PkgConfig::CURL PkgConfig::ZSTD PkgConfig::PUGIXML ${RE2_LIBRARY})
+    PkgConfig::CURL PkgConfig::ZSTD PkgConfig::PUGIXML ${RE2_LIBRARY}
+    PkgConfig::HIGHWAY PkgConfig::UTF8PROC ${STEMMER_LIBRARY} ${ROARING_LIBRARY})
 # Debian's Boost.Beast uses std::aligned_storage, and clang holds that against the source that includes it.
 set_source_files_properties(server/watch/http.cc PROPERTIES COMPILE_OPTIONS -Wno-deprecated-declarations)
 

@@ -11,7 +11,8 @@ DOCKER_IMAGE ?= cartwheel
 
 BUILD_PACKAGES := libc6-dev binutils ninja-build pkg-config ccache libuv1-dev liblmdb-dev libxxhash-dev \
   libspdlog-dev libfmt-dev libmimalloc-dev liblzf-dev libboost1.81-dev/libboost-dev@1.81 libroaring-dev libssl-dev \
-  libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev libre2-dev
+  libluajit-5.1-dev lua-cjson-dev libcurl4-openssl-dev libzstd-dev libpugixml-dev libre2-dev \
+  libhwy-dev libstemmer-dev libutf8proc-dev
 RUN_PACKAGES := redis-tools
 TEST_PACKAGES := openssl iproute2 libgtest-dev libgmock-dev libhiredis-dev redis-tools python3-redis libfaketime
 CLANG_PACKAGES := clang-22 clang-tidy-22 clang-format-22 libclang-rt-22-dev llvm-22
@@ -207,7 +208,7 @@ STEPS ?= 300
 # --tags: the same while tag rules change;
 # --exact: plain reads and writes, which are exact or counted as sloppy; --upgrade: beside the previous protocol;
 # --pipelines: the order of a connection, and blocks and reads over teams;
-# --restore: a fault at one step of a restore;
+# --restore: a fault at one step of a restore; --search: searches beside writes, faults and moves;
 # --feed: after every turn, each key that shows something new must be in the feed of its replica.
 SIM ?=
 SIM_OPTIONS = --nodes $(NODES) --steps $(STEPS) $(SIM)
@@ -330,6 +331,7 @@ benchmark = $(or $(bench.$(WHAT)),$(error there is no benchmark '$(WHAT)'; make 
 bench: ## one benchmark of those below; without WHAT, the first
 	@.ci/install-packages $(BUILD_PACKAGES) $(TEST_PACKAGES) $(BENCH_PACKAGES)
 	@$(if $(filter clients,$(benchmark)),redis-compat/setup)
+	@$(if $(filter bench_vectors,$(benchmark)),.ci/install-packages libhnswlib-dev dataset-fashion-mnist)
 	$(call compile,release,cartwheel-server $(filter bench_%,$(benchmark)))
 	@/usr/bin/python3 -B tests/bench/$(firstword $(benchmark)) $(BENCH)
 
@@ -347,5 +349,6 @@ bench.eviction     = eviction.py                        ## hit rates of a full c
 bench.migration    = migration.py                       ## a million keys from a Redis under load into three nodes and back; speed beside Redis
 bench.backup       = backup.py                          ## a full backup and a restore of a million keys beside an RDB file, and the cost to clients
 bench.json         = json_and_bloom.py                  ## CPU for JSON documents and Bloom filters beside hashes and bitmaps
+bench.search       = search.py bench_vectors            ## search: vectors beside hnswlib, queries and writes beside plain commands, waits during a build
 bench.regions      = regions.py                         ## two regions over a long link: latency, a cut, a thin link, a lost region; takes root
 bench.dynamo       = dynamo.py                          ## the measurements of the Dynamo paper, beside its figures

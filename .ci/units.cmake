@@ -16,14 +16,17 @@ set(UNIT_STARTS
   server/commands/d
   server/features/backup/c server/features/backup/restore server/features/backup/s
   server/features/bu server/features/job server/features/k server/features/op server/features/s
+  server/features/search/search server/features/sen
   server/features/tr server/features/transfer/k server/features/transfer/repl
   server/ops/json server/ops/k server/ops/so server/ops/stream
+  server/search/i server/search/q server/search/search_r
   server/shell/uv_p
   tests/server/core/j
   tests/server/ops/l
   tests/sim/i tests/sim/n tests/sim/res
   tests/storage/l)
 set(SOURCES_ALONE
+  server/search/distances.cc  # Highway includes it once for each kind of processor
   server/text/boost_json.cc
   server/watch/http.cc  # Beast is slow to compile
   storage/checksum.cc)  # its macros

@@ -167,6 +167,14 @@ enum class Mutation : uint8_t {
   kSwitchesWithoutJob,      // a restore switches without a look at the record of its job
   kErasesParcelsInUse,      // a parcel counts as left over while its job goes on
   kEndsJobBeforeSweep,      // a restore gives its job up before the last key is in place
+  kSearchesWithoutLease,    // an owner answers a search from whatever it has
+  kSearchesStaleIndex,      // a search does not wait for the keys that have changed
+  kSearchesUnbuiltIndex,    // nor for the build of its index
+  kSearchesAnyEpoch,        // an owner answers for partitions that it has lost during the search
+  kSearchesOpenKeys,        // a search shows writes that are not chosen
+  kSearchesPastIntent,      // a search misses the writes of a block that has its reply
+  kSearchesWhileKeysMove,   // a search goes on while keys get other tags
+  kSearchesExpired,         // a document stays until its record is removed
 };
 inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "none",
@@ -324,6 +332,14 @@ inline constexpr auto kMutationNames = std::to_array<std::string_view>({
     "switches-without-job",
     "erases-parcels-in-use",
     "ends-job-before-sweep",
+    "searches-without-lease",
+    "searches-stale-index",
+    "searches-unbuilt-index",
+    "searches-any-epoch",
+    "searches-open-keys",
+    "searches-past-intent",
+    "searches-while-keys-move",
+    "searches-expired",
 });
 
 #ifdef CARTWHEEL_MUTATIONS

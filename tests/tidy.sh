@@ -16,7 +16,7 @@ server-includes%^server/%-%^#include "tests/
 uv-only-in-uv-files%^(resp|storage|cluster|server)/%^server/shell/uv_%^#include <uv\.h>
 lmdb-only-in-lmdb-files%^(resp|storage|cluster|server)/%^storage/lmdb_%^#include <lmdb\.h>
 spdlog-only-in-the-log%^(resp|storage|cluster|server)/%^server/text/log\.cc%^#include <spdlog/
-roaring-only-in-received-dots%^(resp|storage|cluster|server)/%^cluster/record/received_dots\.cc%^#include <roaring/
+roaring-only-in-sets%^(resp|storage|cluster|server)/%^(cluster/record/received_dots|server/search/document_set)\.cc%^#include <roaring/
 openssl-only-in-digests%^(resp|storage|cluster|server)/%^(cluster/record/context_token|cluster/base/mac|server/script/sha1|server/features/backup/s3_store|server/tls/.*)\.cc%^#include <openssl/
 lua-only-in-scripts%^(resp|storage|cluster|server)/%^server/script/%^#include <(lua|lj)
 lzf-only-in-lzf%^(resp|storage|cluster|server)/%^server/ops/lzf\.cc%^#include <(liblzf/)?lzf\.h>
@@ -46,8 +46,8 @@ RULES
 rooms() {
   cat <<'ROOMS'
 cluster base record ring team wire replica members repair decision coordinator
-server text json script config tls stats ops table acl client execute peers calls invoke blocks core features commands watch shell
-server/features options key_news sentinel tags moment job transfer backup oversight
+server text json script config tls stats ops table acl client execute search peers calls invoke blocks core features commands watch shell
+server/features options key_news search sentinel tags moment job transfer backup oversight
 ROOMS
 }
 
@@ -107,7 +107,7 @@ server-includes%server/x.cc%#include "tests/server/server_tester.h"
 uv-only-in-uv-files%server/x.cc%#include <uv.h>
 lmdb-only-in-lmdb-files%storage/x.cc%#include <lmdb.h>
 spdlog-only-in-the-log%server/x.cc%#include <spdlog/spdlog.h>
-roaring-only-in-received-dots%cluster/x.cc%#include <roaring/roaring.h>
+roaring-only-in-sets%cluster/x.cc%#include <roaring/roaring.h>
 openssl-only-in-digests%cluster/x.cc%#include <openssl/evp.h>
 lua-only-in-scripts%server/x.cc%#include <lua.hpp>
 lzf-only-in-lzf%server/x.cc%#include <liblzf/lzf.h>

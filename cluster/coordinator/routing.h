@@ -44,6 +44,8 @@ class Routing {
   // Nodes that know the same about the cluster choose the same coordinator. So the key's writes
   // have one order, whichever gateways the clients use.
   NodeId CoordinatorOf(const KeyRef& ref) const;
+  // Returns the owner that is to hold the team's term, or kNoNode if none hears a majority.
+  NodeId HolderFor(const Team& team) const { return parts_.choice.Of(team); }
   // Returns the key's coordinator in the home region, or the one in this node's region if `levels`
   // have decides_locally without writes_in_home. Returns this node if the home is needed and cannot
   // be reached.

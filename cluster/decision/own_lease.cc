@@ -25,6 +25,18 @@ bool OwnLease::Lasts(int64_t now_us) const {
   return now_us < until_us_ || (until_us_ != 0 && IsPlanted(Mutation::kReadsAloneForEver));
 }
 
+bool OwnLease::IsConfirmedSince(int64_t since_us) const {
+  return until_us_ >= since_us + kLeaseUs;
+}
+
+bool OwnLease::AskAgain(int64_t since_us) {
+  if (std::exchange(asked_again_for_us_, std::max(asked_again_for_us_, since_us)) >= since_us ||
+      (!rounds_.empty() && rounds_.back().asked_us >= since_us))
+    return false;
+  ask_us_ = std::min(ask_us_, std::max(since_us, ended_us_ + 1));
+  return true;
+}
+
 void OwnLease::Unsettle(Partition partition) {
   settled_.reset(partition);
   for (Round& round : rounds_)
@@ -36,6 +48,7 @@ uint64_t OwnLease::End(int64_t now_us) {
   until_us_ = 0;
   if (!IsPlanted(Mutation::kKeepsRevokedGrants)) rounds_.clear();
   ask_us_ = std::max(ask_us_, now_us + 1);
+  ended_us_ = now_us;
   return static_cast<uint64_t>(now_us);
 }
 

@@ -38,6 +38,12 @@ class OwnLease {
   }
   // `now_us` must be taken from the clock after the request has arrived.
   bool Lasts(int64_t now_us) const;
+  // Whether a majority has granted a question that was asked at `since_us` or later. That shows,
+  // without trust in any clock, that no later term had released anything by then.
+  bool IsConfirmedSince(int64_t since_us) const;
+  // Makes the next Advance ask, unless a question since `since_us` is under way. Returns whether
+  // so.
+  bool AskAgain(int64_t since_us);
   bool IsSettled(Partition partition) const { return settled_[partition]; }
   // Call when the replica has changed in the partition by anything but an entry.
   void Unsettle(Partition partition);
@@ -76,6 +82,8 @@ class OwnLease {
   int64_t wanted_us_ = 0;     // since when
   int64_t read_us_ = 0;       // the last read; 0 if the lease is not wanted
   int64_t ask_us_ = 0;
+  int64_t asked_again_for_us_ = 0;
+  int64_t ended_us_ = 0;        // no question has this time, or an earlier one
   int64_t pause_us_ = 0;        // between two questions, while the lease or a partition is missing
   int64_t lacks_since_us_ = 0;  // since when this replica lacks dots of the holder
   bool has_given_up_ = false;

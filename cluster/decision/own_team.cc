@@ -184,6 +184,18 @@ bool OwnTeam::MayRead(Partition partition, int64_t now_us) {
           IsPlanted(Mutation::kConfirmsAnyEpoch));
 }
 
+PartitionSet OwnTeam::Readable(PartitionSet wanted, int64_t since_us, int64_t now_us) {
+  if (!others_.empty() && !context_.leases.is_enabled && !lease_.IsConfirmedSince(since_us)) {
+    const bool is_new = lease_.Want(now_us);
+    if (lease_.AskAgain(since_us) || is_new) WakeAt(now_us);
+    return {};
+  }
+  for (Partition each = 0; each < kPartitions; ++each) {
+    if (wanted[each] && !MayRead(each, now_us)) wanted.reset(each);
+  }
+  return wanted;
+}
+
 void OwnTeam::AwaitRelease(LogIndex index, int64_t now_us) {
   if (office_ || holder_ == kNoNode || !context_.is_exact()) return;
   const bool is_overdue = now_us >= asked_release_us_ + context_.peers.probe_step_us();

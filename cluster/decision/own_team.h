@@ -79,6 +79,8 @@ class OwnTeam {
   // Whether this replica has all released entries of the partition, and shows nothing but entries.
   // It may show some that are not released yet. The call makes this node ask for the lease.
   bool MayRead(Partition partition, int64_t now_us);
+  // The same for several partitions: see Teams::Readable.
+  PartitionSet Readable(PartitionSet wanted, int64_t since_us, int64_t now_us);
   const OwnLease& lease() const { return lease_; }
   // The index up to which the log is known to be released.
   LogIndex released() const { return std::max(replica_.log().state().log.start, told_released_); }

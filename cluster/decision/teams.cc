@@ -258,6 +258,34 @@ bool Teams::IsLeaseComing(Partition partition, int64_t now_us) const {
   return team != nullptr && team->term() == kNoTerm && team->lease().IsComing(now_us);
 }
 
+PartitionSet Teams::Readable(const PartitionSet& wanted, int64_t since_us, int64_t now_us) {
+  PartitionSet readable;
+  for (const auto& [id, team] : teams_) {
+    const PartitionSet of_team = wanted & team->duties().serving;
+    if (of_team.none()) continue;
+    readable |= team->Readable(of_team, since_us, now_us);
+    next_us_ = std::min(next_us_, team->next_us());
+  }
+  return context_.store.vnodes().losses() == losses_ ? readable : PartitionSet();
+}
+
+std::vector<ShownEntry> Teams::UnreleasedIn(const PartitionSet& partitions) const {
+  std::vector<ShownEntry> entries;
+  for (Partition each = 0; each < kPartitions; ++each) {
+    const std::optional<ShownEntry> entry = partitions[each] ? UnreleasedIn(each) : std::nullopt;
+    if (!entry) continue;
+    const auto known = std::ranges::find_if(entries, [&](const ShownEntry& other) {
+      return of_partition_[other.partition] == of_partition_[each];
+    });
+    if (known == entries.end()) {
+      entries.push_back(*entry);
+    } else if (entry->index > known->index) {
+      *known = *entry;
+    }
+  }
+  return entries;
+}
+
 std::optional<ShownEntry> Teams::UnreleasedIn(Partition partition) const {
   const OwnTeam* const team = of_partition_[partition];
   const LogIndex index = leases_.last_entry[partition];

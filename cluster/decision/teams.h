@@ -107,8 +107,13 @@ class Teams final : private MergeWatcher {
   // See OwnTeam::MayRead, and for a follower OwnLease::IsComing.
   bool MayRead(Partition partition, int64_t now_us);
   bool IsLeaseComing(Partition partition, int64_t now_us) const;
+  // Returns those of the partitions in which this replica has all that was released by `since_us`.
+  // While leases are disabled, that takes a round of questions which began no earlier.
+  PartitionSet Readable(const PartitionSet& wanted, int64_t since_us, int64_t now_us);
   // Returns the partition's last entry if that is not known to be released.
   std::optional<ShownEntry> UnreleasedIn(Partition partition) const;
+  // The same for several partitions, with at most one entry for each team.
+  std::vector<ShownEntry> UnreleasedIn(const PartitionSet& partitions) const;
   // Whether the entry is released. If not, the caller calls again in each turn, and after a probe
   // step (peers.h) at the latest.
   bool AwaitRelease(const ShownEntry& entry, int64_t now_us);

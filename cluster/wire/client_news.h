@@ -306,6 +306,17 @@ constexpr MessageKind<ReportTalk> KindOf(MessageType<79>) {
   return {"ReportTalk", Taker::kServer};
 }
 
+// A message about an index or a search. server/features/search/search_talk.h defines its bytes.
+struct SearchTalk {
+  std::string_view bytes{};
+
+  static void Fields(auto& io, auto& m) { io.Bytes(m.bytes); }
+  bool operator==(const SearchTalk&) const = default;
+};
+constexpr MessageKind<SearchTalk> KindOf(MessageType<91>) {
+  return {"SearchTalk", Taker::kServer};
+}
+
 // A message about a moment or a backup. server/features/moment/moment_messages.h defines its bytes.
 struct MomentTalk {
   std::string_view bytes{};

@@ -14,7 +14,8 @@ constexpr std::string_view kUnknownInRule = "Unknown command or category name in
 
 // Rules that were written for Redis stay valid, though they have no effect on such a command.
 bool IsOnlyInRedis(std::string_view name) {
-  if (!MissingModuleOf(name).empty() || name.starts_with("json.") || name.starts_with("bf."))
+  if (!MissingModuleOf(name).empty() || name.starts_with("json.") || name.starts_with("bf.") ||
+      name.starts_with("ft."))
     return true;
   return std::ranges::any_of(MissingCommands(), [name](const MissingCommand& missing) {
     return missing.name == name || missing.name == name.substr(0, name.find('|'));
@@ -22,8 +23,7 @@ bool IsOnlyInRedis(std::string_view name) {
 }
 
 bool IsCategoryOnlyInRedis(std::string_view name) {
-  constexpr std::string_view kNames[] = {"array",   "cms",        "cuckoo", "search",
-                                         "tdigest", "timeseries", "topk"};
+  constexpr std::string_view kNames[] = {"array", "cms", "cuckoo", "tdigest", "timeseries", "topk"};
   return std::ranges::count(kNames, name) > 0;
 }
 
@@ -190,6 +190,18 @@ bool Selector::AllowsKey(std::string_view key, uint32_t flags) const {
 bool Selector::AllowsChannel(std::string_view channel, bool is_pattern) const {
   return all_channels_ || std::ranges::any_of(channels_, [&](std::string_view allowed) {
            return is_pattern ? allowed == channel : GlobMatch(allowed, channel);
+         });
+}
+
+// A pattern that ends with a star and matches the prefix also matches whatever follows it.
+bool Selector::AllowsPrefix(std::string_view prefix, bool writes) const {
+  const int uses = kReads | (writes ? kWrites : 0);
+  return all_keys_ || std::ranges::any_of(keys_, [&](const KeyPattern& each) {
+           const std::string_view pattern = each.pattern;
+           const bool ends_with_star = pattern.ends_with('*') && !pattern.ends_with("\\*") &&
+                                       pattern.rfind('[') + 1 <= pattern.rfind(']') + 1;
+           return (each.uses & uses) == uses &&
+                  (pattern == "*" || (ends_with_star && GlobMatch(pattern, prefix)));
          });
 }
 

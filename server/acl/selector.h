@@ -42,6 +42,8 @@ class Selector {
   std::optional<Denial> Check(const Command& command, Args args, cluster::Database selected) const;
   bool AllowsChannel(std::string_view channel, bool is_pattern) const;
   bool ReadsAllKeys() const { return AllowsAllKeys(kReads); }
+  // Whether it may read, and with `writes` also write, each key that begins with the prefix.
+  bool AllowsPrefix(std::string_view prefix, bool writes) const;
   bool AllowsAll() const {
     return all_keys_ && all_channels_ && from_all_ && command_rules_.empty() &&
            databases_.has_all();

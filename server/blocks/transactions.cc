@@ -34,8 +34,9 @@ bool IsOnData(const Command& command) {
 bool NeedsBlock(const ForwardedTransaction& block, size_t on_data,
                 const cluster::Routing& routing) {
   if (!block.watched.empty() || on_data > 1) return true;
-  return !block.commands.empty() && !routing.IsOneTeam() &&
-         FindByArgs(block.commands[0])->HasTrait(kListsKeys);
+  if (block.commands.empty() || routing.IsOneTeam()) return false;
+  const Command& only = *FindByArgs(block.commands[0]);
+  return only.HasTrait(kListsKeys) && !only.HasTrait(kSearches);
 }
 
 std::string NotOneBlock(const QueuedCommand& obstacle) {

@@ -7,7 +7,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string_view>
+#include <utility>
 
 #include "cluster/replica/field_reaper.h"
 #include "cluster/replica/reaper.h"
@@ -68,6 +70,16 @@ class Calls {
   virtual void Tick(Now /*now*/) {}
   virtual int64_t NextDeadline() const { return INT64_MAX; }
   virtual void Committed(bool /*committed*/, Now /*now*/) {}
+
+  // `on_flush` is called when a client of this node has flushed database 0.
+  void TellFlushes(std::function<void(Now)> on_flush) { on_flush_ = std::move(on_flush); }
+  void NoteFlush(WalkKind kind, cluster::Database selected, Now now) const {
+    if (on_flush_ && (kind == WalkKind::kFlushAll || (kind == WalkKind::kFlushDb && selected == 0)))
+      on_flush_(now);
+  }
+
+ private:
+  std::function<void(Now)> on_flush_;
 };
 
 }  // namespace cartwheel::server

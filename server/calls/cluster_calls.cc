@@ -19,7 +19,7 @@ ClusterCalls::ClusterCalls(const Config& config, Member& member, cluster::Replic
       coordinator_(driver_.node(), replica, executor, config, results_),
       router_(config, driver_, replica, coordinator_, results_),
       fan_out_(driver_.node(), config, executor, router_, results_),
-      keyspace_({config, member, replica, clients, fan_out_, of_clients_}, seed) {}
+      keyspace_({config, member, replica, clients, fan_out_, of_clients_, *this}, seed) {}
 
 // ---- a change of the tag rules
 

@@ -23,6 +23,7 @@ void KeyspaceCalls::Walk(Session& session, const Command& command, KeyspaceReque
       of_clients_.Begin(session, kFlushBlock, args, &command, now);
       return clients_.Hold(session, AwaitsCalls{kNoReply});
     }
+    calls_.NoteFlush(request.kind, session.database, now);
   }
   request.SetBatches(member_.tagging().batches);
   const bool is_summed = request.kind == WalkKind::kDbSize || request.kind == WalkKind::kScan ||

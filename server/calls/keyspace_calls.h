@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "server/calls/calls.h"
 #include "server/calls/client_calls.h"
 #include "server/calls/fan_out.h"
 #include "server/client/clients.h"
@@ -21,6 +22,7 @@ class KeyspaceCalls {
     Clients& clients;
     FanOut& fan_out;
     ClientCalls& of_clients;
+    const Calls& calls;
   };
   // The parts must outlive this object. `seed` seeds the random choices of RANDOMKEY.
   KeyspaceCalls(const Parts& parts, uint64_t seed)
@@ -31,6 +33,7 @@ class KeyspaceCalls {
         clients_(parts.clients),
         fan_out_(parts.fan_out),
         of_clients_(parts.of_clients),
+        calls_(parts.calls),
         random_state_(seed) {}
 
   void Walk(Session& session, const Command& command, KeyspaceRequest request, Now now);
@@ -51,6 +54,7 @@ class KeyspaceCalls {
   Clients& clients_;
   FanOut& fan_out_;
   ClientCalls& of_clients_;
+  const Calls& calls_;
   uint64_t random_state_;
 };
 

@@ -185,6 +185,7 @@ void LocalCalls::Walk(Session& session, const Command& command, KeyspaceRequest 
                           cluster::NextRandom(random_state_));
   if (command.HasFlag(kWrite)) executor_.NoteChange();
   session.writer().Raw(WalkHere(walk, replica_, session.view, /*in_cluster=*/false, now).bytes);
+  NoteFlush(request.kind, session.database, now);
 }
 
 }  // namespace cartwheel::server

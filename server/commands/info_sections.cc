@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <sys/utsname.h>
 
 #include <fmt/format.h>
@@ -20,6 +21,7 @@
 #include "server/core/server_options.h"
 #include "server/core/upkeep.h"
 #include "server/features/oversight/oversight.h"
+#include "server/features/search/search.h"
 #include "server/features/transfer/transfers.h"
 #include "server/invoke/space_limits.h"
 #include "server/peers/member.h"
@@ -132,7 +134,7 @@ void AddMemory(InfoContext& info) {
   InfoText& text = info.text;
   const Config& config = info.parts.config;
   const ProcessUsage& process = info.process;
-  const uint64_t dataset = info.parts.replica.memory_bytes();
+  const uint64_t dataset = info.parts.replica.memory_bytes() + info.parts.space.index_bytes();
   const uint64_t limit = config.max_memory();
   const uint64_t used = limit == 0 ? process.private_bytes
                                    : std::min(process.private_bytes, std::max(dataset, limit));
@@ -543,6 +545,33 @@ struct Section {
   bool by_default;
 };
 
+// Clients split a line of INFO at commas and equals signs, and a name may have any bytes.
+std::string WordOfIndex(std::string_view name) {
+  std::string word;
+  for (const char c : name) {
+    const bool is_plain = c > ' ' && c <= '~' && !std::string_view(",=%").contains(c);
+    word += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
+  }
+  return word;
+}
+
+void AddSearch(InfoContext& info) {
+  const std::vector<Search::Figures> indexes = info.parts.search.FiguresOfIndexes();
+  info.text.Section("Search");
+  info.text.Add("search_number_of_indexes", indexes.size());
+  uint64_t bytes = 0;
+  for (const Search::Figures& index : indexes) bytes += index.memory_bytes;
+  info.text.Add("search_used_memory_indexes", bytes);
+  info.text.Add("search_max_memory", info.parts.search.memory_limit());
+  for (size_t i = 0; i < indexes.size(); ++i) {
+    const auto& [name, documents, memory_bytes, share_built, stale, unlinked] = indexes[i];
+    info.text.Add("index" + std::to_string(i),
+                  fmt::format("documents={},bytes={},built={:.2f},stale={},unlinked={},name={}",
+                              documents, memory_bytes, std::floor(100 * share_built) / 100, stale,
+                              unlinked, WordOfIndex(name)));
+  }
+}
+
 constexpr Section kSections[] = {
     {"server", AddServer, true},
     {"clients", AddClients, true},
@@ -562,6 +591,7 @@ constexpr Section kSections[] = {
     {"regions", AddRegions, true},
     {"antientropy", AddAntiEntropy, true},
     {"eviction", AddEviction, true},
+    {"search", AddSearch, true},
     {"import", [](InfoContext& info) { AddImportInfo(info.parts, info.text); }, true},
     {"backup", [](InfoContext& info) { AddBackupInfo(info.parts, info.now, info.text); }, true},
 };

@@ -14,6 +14,7 @@ struct BuiltInModule {
   std::string_view name;
   AclCategory commands;
 };
-inline constexpr BuiltInModule kBuiltInModules[] = {{"ReJSON", kAclJson}, {"bf", kAclBloom}};
+inline constexpr BuiltInModule kBuiltInModules[] = {
+    {"ReJSON", kAclJson}, {"bf", kAclBloom}, {"search", kAclSearch}};
 
 }  // namespace cartwheel::server

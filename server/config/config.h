@@ -191,6 +191,9 @@ struct Config {
   uint64_t json_max_document_size = 64UL << 20;
   int json_max_path_limit = 128;
   bool json_dialect_is_valkey = false;
+  uint64_t search_max_memory = 0;  // 0: half of max_memory()
+  int64_t search_timeout = 5000;   // milliseconds; 0: no limit
+  int search_default_dialect = 1;
   double bf_error_rate = 0.01;
   uint64_t bf_initial_size = 100;
   uint64_t bf_expansion_factor = 2;

@@ -32,7 +32,7 @@ int64_t Upkeep::NextDeadline() const {
 void Upkeep::TickEngine(Now now) {
   if (now.monotonic_us < next_engine_tick_us_) return;
   storage::Engine& engine = replica_.engine();
-  if (replica_.pages().has_any()) ShareMemory(now);
+  if (replica_.pages().has_any() || space_.index_bytes() != 0 || shares_memory_) ShareMemory(now);
   engine.Tick(now.unix_ms(), now.monotonic_us / 1000);
   WatchWritesWait(now);
   next_engine_tick_us_ = engine.WritesMustWait() ? now.monotonic_us + kTickUsWhileWritesWait
@@ -57,13 +57,15 @@ void Upkeep::WatchWritesWait(Now now) {
 }
 
 // Shrinks the engine's cache by the memory that large collections use for directories of pages and
-// order indexes. These may take half of the cache, or more while they are in use.
+// order indexes, and by that of search. The former may take half of the cache, or more while they
+// are in use.
 void Upkeep::ShareMemory(Now now) {
   storage::Settings settings = StorageSettings(config_);
   cluster::OpenCollections& open = replica_.pages().open();
   const uint64_t all = settings.memory_bytes;
   open.Trim(all == 0 ? SIZE_MAX : all / 2, now.monotonic_us / 1000);
-  settings.memory_bytes -= std::min(open.memory_bytes(), all - all / 4);
+  shares_memory_ = space_.index_bytes() != 0;
+  settings.memory_bytes -= std::min(open.memory_bytes() + space_.index_bytes(), all - all / 4);
   replica_.engine().Configure(settings);
 }
 

@@ -72,6 +72,7 @@ class Upkeep {
   PersistenceWatch persistence_watch_;
   FreedMemory freed_memory_;
   int64_t turn_began_us_ = INT64_MAX;
+  bool shares_memory_ = false;  // with the indexes of search
   bool writes_waited_ = false;  // WritesMustWait() at the last check
   int64_t next_engine_tick_us_ = 0;
   int64_t next_reclaim_us_ = 0;

@@ -8,6 +8,7 @@
 #include "server/features/options/option_changes.h"
 #include "server/features/options/shared_options.h"
 #include "server/features/oversight/oversight.h"
+#include "server/features/search/search.h"
 #include "server/features/sentinel/sentinel.h"
 #include "server/features/tags/tag_work.h"
 #include "server/features/transfer/saves.h"
@@ -36,6 +37,7 @@ class AllFeatures final : public Features {
                         agreement_),
         shared_options_(core.config, core.replica.engine(), core.member, option_changes_, now),
         key_news_(core.config, core.member, core.clients, core.subscribers, core.replica.feed()),
+        search_(server, core),
         sentinel_(core.config, core.member, core.clients),
         tags_(NewTagWork(core)),
         moments_(core.member, core.replica, core.cluster_calls, core.blocks,
@@ -45,7 +47,7 @@ class AllFeatures final : public Features {
         saves_(core.config, core.replica.engine(), core.member, core.clients,
                core.telemetry.statistics(), core.lifecycle, transfers_.exporter, now),
         backups_({core.config, core.member, core.replica, moments_, jobs_, core.clients,
-                  core.blocks, core.access, transfers_, core.options.has_helper_threads},
+                  core.blocks, core.access, transfers_, search_, core.options.has_helper_threads},
                  core.options.seed, now),
         oversight_{
             .agreement = agreement_,
@@ -54,7 +56,7 @@ class AllFeatures final : public Features {
             .pulse = {core.config, core.replica, core.telemetry, core.member, core.cluster_calls},
             .reports = {core.config, core.telemetry, core.member, core.clients, option_changes_,
                         shared_options_},
-            .readiness = {core.member, core.access, core.lifecycle, core.upkeep, now},
+            .readiness = {core.member, core.access, core.lifecycle, core.upkeep, search_, now},
             .move_waits = {core.member, core.clients},
             .members = MemberWatch(core.member),
             .log = ClusterLog(core.member),
@@ -64,7 +66,8 @@ class AllFeatures final : public Features {
     if (core.member.has_peers()) turn.Add(agreement_, option_changes_, shared_options_);
     turn.Claim<cluster::TellOption>(shared_options_);
 
-    turn.Add(key_news_, sentinel_);
+    turn.Add(key_news_, search_, sentinel_);
+    turn.Claim<cluster::SearchTalk>(search_);
     turn.Claim<cluster::KeysChanged>(key_news_);
 
     if (tags_ != nullptr) {
@@ -83,7 +86,8 @@ class AllFeatures final : public Features {
   }
 
   FeatureParts parts() override {
-    return {shared_options_, option_changes_, sentinel_, transfers_, saves_, backups_, oversight_};
+    return {shared_options_, option_changes_, sentinel_,  transfers_,
+            saves_,          backups_,        oversight_, search_};
   }
 
  private:
@@ -92,6 +96,7 @@ class AllFeatures final : public Features {
   OptionChanges option_changes_;
   SharedOptions shared_options_;
   KeyNews key_news_;
+  Search search_;
   Sentinel sentinel_;
   std::unique_ptr<TagWork> tags_;
   Moments moments_;

@@ -38,8 +38,8 @@ int64_t BytesToWrite(const Session& session, const Command& command, Args args) 
 }
 
 // Returns how many bytes of keys and records fit within maxmemory.
-int64_t AllowedInMemory(const Config& config, const cluster::Replica& store, int64_t volume_share) {
-  const uint64_t indexes = std::min(store.pages().open().memory_bytes(), config.max_memory() / 2);
+int64_t AllowedInMemory(const Config& config, uint64_t index_bytes, int64_t volume_share) {
+  const uint64_t indexes = std::min(index_bytes, config.max_memory() / 2);
   return static_cast<int64_t>((config.max_memory() - indexes) / kWhole *
                               static_cast<uint64_t>(volume_share));
 }
@@ -68,15 +68,23 @@ std::string_view SpaceLimits::WhyNone(const Session& session, const Command& com
   if (OutOfStorageFor(session, command, args, now)) {
     return "OOM command not allowed when used storage > 'maxstorage'.";
   }
+  if (AddsToFullIndex(session, command, args))
+    return "OOM command not allowed when the indexes take more than 'search-max-memory'.";
   return {};
+}
+
+bool SpaceLimits::AddsToFullIndex(const Session& session, const Command& command, Args args) const {
+  if (!is_on_full_index_ || session.database != 0 || !command.HasFlag(kDenyOom)) return false;
+  std::vector<size_t> keys;
+  KeyIndexesOf(command, args, keys);
+  return std::ranges::any_of(keys, [&](size_t key) { return is_on_full_index_(args[key]); });
 }
 
 bool SpaceLimits::IsOutOfMemory() const {
   const uint64_t limit = config_.max_memory();
   if (limit == 0 || evicts()) return false;
-  return limit == kNoMemory ||
-         (config_.memory_only() &&
-          replica_.engine().usage().bytes_in_use + replica_.pages().open().memory_bytes() > limit);
+  return limit == kNoMemory || (config_.memory_only() &&
+                                replica_.engine().usage().bytes_in_use + AllIndexBytes() > limit);
 }
 
 // Returns whether to refuse the command because of maxmemory, after evicting if the policy allows.
@@ -90,7 +98,7 @@ bool SpaceLimits::OutOfMemoryFor(const Session& session, const Command& command,
   if (!evicts()) return IsOutOfMemory();
   if (makes_room_together()) return member_.node().repair().eviction().is_stuck();
   const int64_t too_much =
-      replica_.records().volume() - AllowedInMemory(config_, replica_, volume_share_);
+      replica_.records().volume() - AllowedInMemory(config_, AllIndexBytes(), volume_share_);
   if (too_much <= 0) return false;
   if (grows_queue || pauses_.Postpones(session, command)) return false;
   return !EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
@@ -188,9 +196,10 @@ void SpaceLimits::EndTurn(bool /*has_own_replies*/, Now now) {
   NoteEvicted(eviction.TakeEvicted());
   cluster::SharedEviction::Need need;
   if (config_.memory_only() && config_.max_memory() != 0) {
-    need.bytes = static_cast<int64_t>(usage.bytes_in_use) -
+    const uint64_t in_use = usage.bytes_in_use + std::min(index_bytes_, config_.max_memory() / 2);
+    need.bytes = static_cast<int64_t>(in_use) -
                  static_cast<int64_t>(EvictionTarget::StartOf(config_.max_memory()));
-    need.is_full = usage.bytes_in_use >= config_.max_memory();
+    need.is_full = in_use >= config_.max_memory();
   } else if (config_.max_storage() != 0) {
     // Do not evict keys because of a long log: the next flush shortens it.
     const storage::Persistence state = replica_.engine().persistence();
@@ -214,7 +223,7 @@ bool SpaceLimits::Tend(Now now) {
       !pauses_.is_paused()) {
     // Evict even while no client writes, for example after maxmemory was lowered.
     const int64_t too_much =
-        replica_.records().volume() - AllowedInMemory(config_, replica_, volume_share_);
+        replica_.records().volume() - AllowedInMemory(config_, AllIndexBytes(), volume_share_);
     has_evicted =
         too_much > 0 && EvictBytes(static_cast<uint64_t>(too_much), kEvictionsPerCommand, now);
   }

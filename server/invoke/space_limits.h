@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -41,7 +42,17 @@ class SpaceLimits final : public TurnPart {
   // Whether commands that need memory are refused without a try to evict.
   bool IsOutOfMemory() const;
   // If this is false, WhyNone refuses nothing.
-  bool may_have_limit() const { return config_.maxmemory.has_value() || config_.maxstorage != 0; }
+  bool may_have_limit() const {
+    return config_.maxmemory.has_value() || config_.maxstorage != 0 || is_on_full_index_;
+  }
+  // The indexes of search count towards maxmemory.
+  void SetIndexBytes(uint64_t bytes) { index_bytes_ = bytes; }
+  uint64_t index_bytes() const { return index_bytes_; }
+  // Until it is called with nullptr, a command that needs memory gets OOM if `is_refused` is true
+  // of one of its keys in database 0.
+  void RefuseDocuments(std::function<bool(std::string_view)> is_refused) {
+    is_on_full_index_ = std::move(is_refused);
+  }
   // Applies the current eviction options. Call after CONFIG SET.
   void TakeOptions();
   // A peer with an LFU policy passes OBJECT FREQ on to this node. So this node then counts uses,
@@ -57,6 +68,8 @@ class SpaceLimits final : public TurnPart {
  private:
   bool OutOfStorageFor(const Session& session, const Command& command, Args args, Now now);
   bool OutOfMemoryFor(const Session& session, const Command& command, Now now);
+  bool AddsToFullIndex(const Session& session, const Command& command, Args args) const;
+  uint64_t AllIndexBytes() const { return replica_.pages().open().memory_bytes() + index_bytes_; }
   bool evicts() const { return config_.eviction_policy != EvictionPolicy::kNoEviction; }
   // Whether this node chooses the keys to evict together with the other owners (SharedEviction).
   bool makes_room_together() const {
@@ -78,6 +91,8 @@ class SpaceLimits final : public TurnPart {
   uint64_t random_state_;
   size_t evictions_left_ = 0;   // how many more keys this turn may evict
   int64_t volume_share_ = 256;  // the share of used memory that is keys and records, in 1024ths
+  uint64_t index_bytes_ = 0;
+  std::function<bool(std::string_view)> is_on_full_index_;
 
   // For a store on disk.
   int64_t eviction_debt_ = 0;     // bytes still to evict while the store is full; negative if ahead

@@ -68,6 +68,7 @@ enum AclCategory : uint32_t {
   kAclStream = 1U << 20,
   kAclJson = 1U << 21,
   kAclBloom = 1U << 22,
+  kAclSearch = 1U << 23,
 };
 
 enum KeyFlag : uint32_t {
@@ -199,8 +200,8 @@ struct MissingCommand {
   bool is_later = false;  // than Redis 7.0
 };
 std::span<const MissingCommand> MissingCommands();
-// Returns what the command belongs to, such as "search", if that is a module which Cartwheel lacks;
-// otherwise "". `name` is in lower case.
+// Returns what the command belongs to, such as "time series", if that is a module or a part of one
+// which Cartwheel lacks; otherwise "". `name` is in lower case.
 std::string_view MissingModuleOf(std::string_view name);
 
 }  // namespace cartwheel::server

@@ -53,6 +53,7 @@ constexpr Group kGroups[] = {
     {"hyperloglog", "HyperLogLog"},
     {"json", "JSON"},
     {"bf", "Bloom filters"},
+    {"search", "Search"},
     {"array", "Arrays"},
     {"vector-set", "Vector sets"},
 };

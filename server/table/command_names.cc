@@ -54,6 +54,7 @@ constexpr NamedBit kAclCategories[] = {
     {kAclScripting, "@scripting"},
     {kAclJson, "@json"},
     {kAclBloom, "@bloom"},
+    {kAclSearch, "@search"},
 };
 
 constexpr NamedBit kKeyFlags[] = {

@@ -19,6 +19,7 @@
 #include "server/table/observe_rows.h"
 #include "server/table/pubsub_rows.h"
 #include "server/table/scripting_rows.h"
+#include "server/table/search_rows.h"
 #include "server/table/sentinel_rows.h"
 #include "server/table/server_rows.h"
 #include "server/table/set_rows.h"
@@ -39,11 +40,11 @@ constexpr auto Concatenate(const Command (&... groups)[kSizes]) {
   return rows;
 }
 
-constexpr auto kRows =
-    Concatenate(kStringRows, kBitmapRows, kHashRows, kFieldExpiryRows, kListRows, kSetRows,
-                kSortedSetRows, kGeoRows, kHyperLogLogRows, kStreamRows, kJsonRows, kBloomRows,
-                kGenericRows, kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows,
-                kScriptingRows, kAclRows, kServerRows, kObserveRows, kSentinelRows, kDynRows);
+constexpr auto kRows = Concatenate(
+    kStringRows, kBitmapRows, kHashRows, kFieldExpiryRows, kListRows, kSetRows, kSortedSetRows,
+    kGeoRows, kHyperLogLogRows, kStreamRows, kJsonRows, kBloomRows, kSearchRows, kGenericRows,
+    kTransactionRows, kPubSubRows, kConnectionRows, kClusterRows, kScriptingRows, kAclRows,
+    kServerRows, kObserveRows, kSentinelRows, kDynRows);
 
 constexpr bool StatesOrdering(const Command& row) {
   const bool runs_on_keys = row.parse != nullptr || row.program != Program::kNone;

@@ -148,6 +148,21 @@ void FunctionLoad(CommandContext& context, SharedFunctions& functions);
 void FunctionRestore(CommandContext& context, const Config& config, SharedFunctions& functions);
 void FunctionStats(CommandContext& context, BlockRunner& blocks, Scripts& scripts);
 
+// features/search/search_commands.cc
+void FtCreate(CommandContext& context, Search& search);
+void FtAlter(CommandContext& context, Search& search);
+void FtDropIndex(CommandContext& context, Search& search);
+void FtAliasAdd(CommandContext& context, Search& search);
+void FtAliasUpdate(CommandContext& context, Search& search);
+void FtAliasDel(CommandContext& context, Search& search);
+void FtList(CommandContext& context, Search& search);
+void FtInfo(CommandContext& context, Search& search);
+void FtSearch(CommandContext& context, Search& search);
+void FtAggregate(CommandContext& context, Search& search);
+void FtCursor(CommandContext& context, Search& search);
+void FtExplain(CommandContext& context, Search& search);
+void FtExplainCli(CommandContext& context, Search& search);
+
 // commands/memory.cc
 void MemoryStats(CommandContext& context, const Config& config, cluster::Replica& replica,
                  Clients& clients);

@@ -100,8 +100,20 @@ std::span<const MissingCommand> MissingCommands() {
 
 std::string_view MissingModuleOf(std::string_view name) {
   constexpr std::pair<std::string_view, std::string_view> kByPrefix[] = {
-      {"cf.", "cuckoo filters"}, {"cms.", "count-min sketches"}, {"ft.", "search"},
-      {"tdigest.", "t-digests"}, {"topk.", "top-k lists"},       {"ts.", "time series"}};
+      {"cf.", "cuckoo filters"},
+      {"cms.", "count-min sketches"},
+      {"ft.config", "FT.CONFIG; use CONFIG GET search-*"},
+      {"ft.dict", "dictionaries for spelling"},
+      {"ft.drop", "FT.DROP; use FT.DROPINDEX"},
+      {"ft.hybrid", "hybrid queries; use KNN with a filter"},
+      {"ft.profile", "profiles of queries"},
+      {"ft.spellcheck", "spelling"},
+      {"ft.sug", "suggestions"},
+      {"ft.syn", "synonyms"},
+      {"ft.tagvals", "FT.TAGVALS; use FT.AGGREGATE with GROUPBY"},
+      {"tdigest.", "t-digests"},
+      {"topk.", "top-k lists"},
+      {"ts.", "time series"}};
   for (const auto& [prefix, what] : kByPrefix) {
     if (name.starts_with(prefix)) return what;
   }

@@ -32,6 +32,7 @@ class Pauses;
 class RemoteSubscribers;
 class Saves;
 class Scripts;
+class Search;
 class Sentinel;
 class SharedFunctions;
 class SharedOptions;
@@ -75,6 +76,7 @@ struct FeatureParts {
   Saves& saves;
   Backups& backups;
   Oversight& oversight;
+  Search& search;
 };
 
 struct Parts : CoreParts, FeatureParts {
@@ -87,10 +89,11 @@ struct Parts : CoreParts, FeatureParts {
     } else if constexpr (std::is_pointer_v<Part>) {
       return cluster_calls;
     } else {
-      return *std::get<Part*>(std::tuple(
-          &config, &replica, &telemetry, &clients, &member, &access, &tls, &lifecycle, &pauses,
-          &space, &calls, &blocks, &functions, &scripts, &transactions, &upkeep, &saves, &transfers,
-          &subscribers, &shared_options, &sentinel, &option_changes, &oversight, &backups));
+      return *std::get<Part*>(std::tuple(&config, &replica, &telemetry, &clients, &member, &access,
+                                         &tls, &lifecycle, &pauses, &space, &calls, &blocks,
+                                         &functions, &scripts, &transactions, &upkeep, &saves,
+                                         &transfers, &subscribers, &shared_options, &sentinel,
+                                         &option_changes, &oversight, &backups, &search));
     }
   }
 };

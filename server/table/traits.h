@@ -88,6 +88,9 @@ enum Trait : uint64_t {
   // A node takes it before it has the users of its cluster. It shows no key, user or secret, and
   // changes none. It may help the node into a cluster.
   kIsProbe = 1ULL << 35,
+  kSearches = 1ULL << 36,  // a kind of kListsKeys that reads an index, which no spanning block can
+  // A change of an index that says OK if it has been made already. Redis sends these to replicas.
+  kMayRepeat = 1ULL << 37,
 };
 
 }  // namespace cartwheel::server

@@ -10,6 +10,7 @@
 #include "server/client/telemetry.h"
 #include "server/commands/info_sections.h"
 #include "server/config/config.h"
+#include "server/features/search/search.h"
 #include "server/features/transfer/importer.h"
 #include "server/features/transfer/transfers.h"
 #include "server/peers/member.h"
@@ -46,6 +47,7 @@ constexpr MetricOfInfo kMetricsOfInfo[] = {
     {"sent_bytes_total", "total_net_output_bytes", "Bytes to clients."},
     {"memory_used_bytes", "used_memory", "Memory without the pages of files."},
     {"memory_max_bytes", "maxmemory", "The limit of memory; 0 is none."},
+    {"search_max_bytes", "search_max_memory", "The limit of the indexes' memory; 0 is none."},
     {"storage_used_bytes", "bytes_in_use", "The log and the pages in use."},
     {"storage_max_bytes", "maxstorage", "The limit of storage; 0 is none."},
     {"storage_full_in_seconds", "storage_full_in_seconds",
@@ -217,6 +219,21 @@ void AddRegionMetrics(const Member& member, Now now, MetricsWriter& out) {
       &RegionFacts::lag_bytes);
 }
 
+void AddIndexes(const std::vector<Search::Figures>& indexes, MetricsWriter& out) {
+  if (indexes.empty()) return;
+  const auto add = [&](std::string_view name, auto figure, std::string_view help) {
+    out.Begin(name, help);
+    for (const Search::Figures& index : indexes)
+      out.Add(index.*figure, MetricLabel("index", index.name));
+  };
+  add("index_documents", &Search::Figures::documents, "Documents of the index on this node.");
+  add("index_bytes", &Search::Figures::memory_bytes, "Memory of the index on this node.");
+  add("index_built_ratio", &Search::Figures::share_built, "The share of its build that is done.");
+  add("index_stale_keys", &Search::Figures::stale_keys, "Changed keys that it has yet to read.");
+  add("index_unlinked_vectors", &Search::Figures::unlinked_vectors,
+      "Vectors that are not in its graphs yet.");
+}
+
 }  // namespace
 
 std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
@@ -231,6 +248,7 @@ std::string MetricsText(const Parts& parts, const LongWork& work, Now now) {
   for (const auto& [name, field, help] : kMetricsOfInfo) {
     if (fields.contains(field)) out.Begin(name, help).Add(fields.at(field));
   }
+  AddIndexes(parts.search.FiguresOfIndexes(), out);
   out.Begin("last_save_failed", "1 if the last flush or BGSAVE failed.")
       .Add(fields.at("rdb_last_bgsave_status") == "ok" ? 0 : 1);
   out.Begin("import_failed", "1 if the last import failed.")

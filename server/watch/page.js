@@ -285,6 +285,13 @@ function showTable(selector, titles, items, cellsOf, command) {
     html("tbody", {}, ...items.map((item) => html("tr", {}, ...cellsOf(item).map((cell) => html("td", {}, ...[cell].flat()))))))]);
 }
 
+function showIndexes({ indexes }) {
+  $("#indexes").hidden = indexes.length === 0;
+  showTable("#indexes div", ["Index", "Documents", "Memory", "Built", "Vectors to link"], indexes, (index) =>
+    [html("code", { title: index.name }, cut(index.name, 60)), count(index.documents), bytes(index.bytes),
+      percent(index.built), count(index.unlinked)]);
+}
+
 function showActivity({ hot_keys: hotKeys, commands, slowest, events, differences }) {
   const code = (text) => html("code", { title: text }, cut(text, 60));
   showTable("#hot div", ["Key", "Uses"], hotKeys,
@@ -338,6 +345,7 @@ async function fetchJson(path) {
 function showAll() {
   showCluster(state.status);
   showWork(state.status);
+  showIndexes(state.status);
   showCharts(state.status);
   showActivity(state.activity);
   showNode(state.status);

@@ -12,6 +12,7 @@
 #include "server/config/config.h"
 #include "server/core/upkeep.h"
 #include "server/features/oversight/oversight.h"
+#include "server/features/search/search.h"
 #include "server/features/tags/rule_proposals.h"
 #include "server/peers/member.h"
 #include "server/peers/membership_driver.h"
@@ -69,6 +70,14 @@ boost::json::value JsonOfOutlook(const std::pair<cluster::NodeId, Outlook>& of_n
 
 boost::json::value JsonOfWork(const Progress* work) {
   return JsonObject{{"line", JsonText(work->Line())}, {"share", work->share()}};
+}
+
+boost::json::value JsonOfIndex(const Search::Figures& index) {
+  return JsonObject{{"name", JsonText(index.name)},
+                    {"documents", index.documents},
+                    {"bytes", index.memory_bytes},
+                    {"built", index.share_built},
+                    {"unlinked", index.unlinked_vectors}};
 }
 
 boost::json::value JsonOfConflicts(const std::deque<ConflictLog::Entry>& entries) {
@@ -139,6 +148,7 @@ std::string StatusJson(const Parts& parts, const LongWork& work, bool with_keys,
       {"trouble", JsonText(WhyNotServing(parts, now))},
       {"plan", JsonText(WhyNotMoving(parts, with_keys))},
       {"work", JsonList(work.UnderWay(), JsonOfWork)},
+      {"indexes", JsonList(parts.search.FiguresOfIndexes(), JsonOfIndex)},
       {"conflicts", with_keys ? JsonOfConflicts(parts.telemetry.conflicts().entries()) : nullptr},
       {"latency", JsonList(LatencyCounts(parts.telemetry.statistics()), std::identity())},
       {"regions", JsonList(FactsOfOtherRegions(parts.member, now), JsonOfRegion)},

@@ -226,6 +226,7 @@ std::vector<Message> SampleMessages() {
       LongScript{.runs = true, .is_killable = true, .command = {"fcall", "f", "0"}},
       KillScript{.is_function = true},
       ReportTalk{"\x02\x07\x01"},
+      SearchTalk{"\x01\x07"},
       MomentTalk{"\x01\x03\x05\x01\x01"},
       AwaitWrites{300},
       WritesEnded{300},

@@ -16,6 +16,7 @@
 
 #include "cluster/wire/message_codec.h"
 #include "server/features/moment/moment_messages.h"
+#include "server/features/search/search_talk.h"
 #include "server/stats/report_talk.h"
 #include "tests/canary.h"
 #include "tests/fuzz/fuzzing.h"
@@ -81,6 +82,11 @@ void CheckMessage(const Frame& frame, std::string_view bytes) {
     const auto envelope = DecodeEnvelope(talk->bytes);
     Require(!envelope || DecodeEnvelope(EncodeEnvelope(*envelope)),
             "an envelope survives its encoding");
+  }
+  if (const auto* const talk = std::get_if<SearchTalk>(&*message)) {
+    using cartwheel::server::DecodeSearchMessage;
+    const auto told = DecodeSearchMessage(talk->bytes);
+    Require(!told || DecodeSearchMessage(EncodeSearchMessage(*told)), "it survives its encoding");
   }
   std::string encoded = Encoded(*message);
   // The planted fault: a Read whose id takes more than 32 bits is encoded wrongly. No sample has

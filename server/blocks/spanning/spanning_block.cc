@@ -24,6 +24,9 @@ constexpr int64_t kMostTimeLimits = 10;
 
 constexpr std::string_view kSpansTooLong =
     "ERR the script has held keys of several nodes for ten times lua-time-limit; nothing was done";
+constexpr std::string_view kSearchSpans =
+    "ERR a script or transaction cannot search while it uses several teams or flushes; nothing was "
+    "done. Send the search by itself";
 constexpr std::string_view kFlushInUpgrade =
     "TRYAGAIN a transaction can flush a database when all members run release 0.5; nothing was "
     "done. Send the flush by itself";
@@ -106,6 +109,8 @@ Task<Reply> SpanningBlock::MakeAttempts() {
     if (!failure) {
       parts_.executor.Announce(commands_->TakeNotices());
       block_.Publish(parts_.now);
+      for (const auto& [kind, database] : flushes_)
+        parts_.of_clients.NoteFlush(kind, database, parts_.now);
       co_return reply;
     }
     Status& status = failure->summary.status;
@@ -144,6 +149,7 @@ Task<Reply> SpanningBlock::BeginAttempt() {
       .ordering = may_tell ? ordering_ : Ordering::kLinearizable,
       .is_batch = may_tell && request_.command->HasTrait(kCarriesBatch)};
   attempt_.emplace(parts_.calls, head, options_);
+  flushes_.clear();
   commands_.emplace(*attempt_, parts_.replica, parts_.executor, parts_.calls.now());
   block_.Begin({client.database, client.protocol, client.user, 0, parts_.member.self()}, no_keys_,
                parts_.now);
@@ -196,6 +202,7 @@ Task<bool> SpanningBlock::Flush(WalkKind kind) {
   storage::Check(kind == WalkKind::kFlushAll || kind == WalkKind::kFlushDb, "it is a flush");
   if (!parts_.member.node().peers().version().AllSpeak(cluster::kExactProtocol))
     attempt_->Fail(ErrorReply(kFlushInUpgrade));
+  flushes_.emplace_back(kind, block_.session().database);
   cluster::DatabaseSet databases;
   return attempt_->Flush(kind == WalkKind::kFlushAll ? databases.set()
                                                      : databases.set(block_.session().database));
@@ -205,6 +212,10 @@ Task<bool> SpanningBlock::Flush(WalkKind kind) {
 Task<Reply> SpanningBlock::RunCommand(const Command& command, Args args, resp::Protocol protocol) {
   block_.FindUser();
   Session& session = block_.session();
+  if (command.HasTrait(kSearches)) {
+    attempt_->Fail(ErrorReply(kSearchSpans));
+    co_return Reply();
+  }
   if (command.HasTrait(kCarriesSwap) ||
       (command.HasTrait(kListsKeys) && command.walk == WalkKind::kNone)) {
     const auto pair = ParseDatabasePair(args.last(2), parts_.config.databases);

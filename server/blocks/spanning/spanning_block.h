@@ -27,6 +27,7 @@ class SpanningBlock final : ScriptHost {
     StepCalls& calls;
     EnginePool& engines;
     BlockSamples& samples;
+    const Calls& of_clients;
     const Now& now;  // the cluster's time of the present turn
   };
 
@@ -83,6 +84,7 @@ class SpanningBlock final : ScriptHost {
   BlockSession block_{parts_};
   KeyView no_keys_{parts_.replica};  // shows handlers that they run in a block
   std::unique_ptr<ScriptEngine> engine_;
+  std::vector<std::pair<WalkKind, cluster::Database>> flushes_;  // of this attempt
   std::optional<BlockAttempt> attempt_;
   std::optional<BlockCommands> commands_;
   std::optional<Running> script_;

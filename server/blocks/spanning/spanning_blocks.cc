@@ -14,7 +14,7 @@ SpanningBlocks::SpanningBlocks(const BlockSession::Parts& parts, cluster::Replic
     : cluster_(calls),
       calls_(parts.config, calls),
       engines_(parts.telemetry.stopwatch()),
-      parts_{parts, replica, executor, blocks, calls_, engines_, samples_, now_},
+      parts_{parts, replica, executor, blocks, calls_, engines_, samples_, calls, now_},
       branches_(parts.member.node(), replica, executor, calls.coordinator()),
       recovery_(replica, parts.member, calls_),
       random_state_(seed) {

@@ -11,6 +11,7 @@ class AccessControl;
 class BlockRunner;
 class Jobs;
 class Moments;
+class Search;
 struct Transfers;
 
 struct BackupParts {
@@ -23,6 +24,7 @@ struct BackupParts {
   const BlockRunner& blocks;
   AccessControl& access;
   Transfers& transfers;
+  const Search& search;
   bool has_helper_threads;  // as in ServerOptions
 };
 

@@ -6,6 +6,8 @@
 #include "server/blocks/shared_functions.h"
 #include "server/config/config_table.h"
 #include "server/features/options/shared_options.h"
+#include "server/features/search/search.h"
+#include "server/features/search/search_talk.h"
 #include "server/invoke/access_control.h"
 #include "server/text/text.h"
 
@@ -25,6 +27,10 @@ std::vector<std::string> LinesOfNow(SideState state, const BackupParts& parts) {
         cluster::ByteWriter out(lines.emplace_back());
         cluster::AppendRules({rule}, out);
       }
+      break;
+    case SideState::kIndexes:
+      for (const std::vector<std::string>& command : parts.search.Definitions())
+        lines.push_back(JoinWords(std::vector<std::string_view>(command.begin(), command.end())));
       break;
     case SideState::kOptions:
       for (const std::string_view name : NamesOfSharedOptions()) {
@@ -65,6 +71,17 @@ OrError<> AddTagRule(const std::string& line, const cluster::TagRules& present,
   return {};
 }
 
+// A line is the command that creates an index or an alias.
+OrError<> AddIndex(const std::string& line, std::vector<Restoration>& all) {
+  const std::vector<std::string_view> words = SplitWords(line);
+  const bool is_index = !words.empty() && words[0] == "FT.CREATE";
+  if (words.size() < 3 || (!is_index && words[0] != "FT.ALIASUPDATE"))
+    return std::unexpected("the backup has an ill-formed index");
+  if (is_index) all.push_back({Quoted(words[1]), {"FT._DROPINDEXIFX", std::string(words[1])}});
+  all.push_back({Quoted(words[1]), {words.begin(), words.end()}});
+  return {};
+}
+
 OrError<> AddRestoration(SideState state, const std::string& line, const BackupParts& parts,
                          std::vector<Restoration>& all) {
   switch (state) {
@@ -73,6 +90,7 @@ OrError<> AddRestoration(SideState state, const std::string& line, const BackupP
       break;
     case SideState::kUsers: return AddUser(line, all);
     case SideState::kTagRules: return AddTagRule(line, parts.member.tagging().current, all);
+    case SideState::kIndexes: return AddIndex(line, all);
     case SideState::kOptions: {
       const std::string name = line.substr(0, line.find(' '));
       all.push_back({Quoted(name), {"CONFIG", "SET", name, line.substr(line.find(' ') + 1)}});
@@ -95,7 +113,10 @@ OrError<std::vector<Restoration>> RestorationsOf(SideState state,
   const std::vector<std::string> present = LinesOfNow(state, parts);
   std::vector<Restoration> all;
   for (const std::string& line : lines) {
-    if (std::ranges::contains(present, line)) continue;
+    // An index that is replaced loses its aliases.
+    const bool may_be_lost =
+        state == SideState::kIndexes && !all.empty() && line.contains("FT.ALIASUPDATE");
+    if (std::ranges::contains(present, line) && !may_be_lost) continue;
     if (const auto added = AddRestoration(state, line, parts, all); !added)
       return std::unexpected(added.error());
   }

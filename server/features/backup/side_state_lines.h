@@ -1,5 +1,5 @@
 // The side states (transfer/side_states.h) as a backup has them, and what brings them back. A
-// *line* is a user, a tag rule or an option, or all functions.
+// *line* is a user, a tag rule, an index, an alias or an option, or all functions.
 #pragma once
 
 #include <optional>

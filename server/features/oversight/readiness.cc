@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/features/search/search.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
 #include "server/stats/report_talk.h"
@@ -9,11 +10,12 @@
 namespace cartwheel::server {
 
 Readiness::Readiness(const Member& member, const AccessControl& access, const Lifecycle& lifecycle,
-                     const Upkeep& upkeep, Now now)
+                     const Upkeep& upkeep, const Search& search, Now now)
     : member_(member),
       access_(access),
       lifecycle_(lifecycle),
       upkeep_(upkeep),
+      search_(search),
       patient_until_us_(now.monotonic_us + kPatienceUs),
       is_new_(!member.is_formed()),
       why_behind_(member.has_peers() ? "the node has just started" : "") {}
@@ -21,6 +23,7 @@ Readiness::Readiness(const Member& member, const AccessControl& access, const Li
 std::string_view Readiness::WhyNot() const {
   if (lifecycle_.is_stopping()) return "the node is stopping";
   if (lifecycle_.is_loading()) return "the node imports a file";
+  if (search_.is_starting()) return "the node builds its indexes";
   if (!member_.has_peers()) return "";
   // A full disk still serves reads and deletions, and all disks of a cluster fill up together.
   if (!upkeep_.commit_error().empty() && !member_.node().is_full())

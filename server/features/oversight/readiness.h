@@ -18,6 +18,8 @@
 
 namespace cartwheel::server {
 
+class Search;
+
 class Readiness final : public TurnPart {
  public:
   // A node that has started waits so long for a member that it does not reach.
@@ -25,7 +27,7 @@ class Readiness final : public TurnPart {
 
   // All arguments must outlive this object.
   Readiness(const Member& member, const AccessControl& access, const Lifecycle& lifecycle,
-            const Upkeep& upkeep, Now now);
+            const Upkeep& upkeep, const Search& search, Now now);
 
   // Returns "" if the node is ready. The reason names no address, since anybody may ask.
   std::string_view WhyNot() const;
@@ -42,6 +44,7 @@ class Readiness final : public TurnPart {
   const AccessControl& access_;
   const Lifecycle& lifecycle_;
   const Upkeep& upkeep_;
+  const Search& search_;
   const int64_t patient_until_us_;
   const bool is_new_;            // the node was no member when it started
   std::string_view why_behind_;  // stays "" once the node has caught up

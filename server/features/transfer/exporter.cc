@@ -10,6 +10,7 @@
 #include "server/blocks/shared_functions.h"
 #include "server/features/transfer/growing_file.h"
 #include "server/features/transfer/moment_export.h"
+#include "server/invoke/space_limits.h"
 #include "server/text/log.h"
 
 namespace cartwheel::server {
@@ -27,6 +28,8 @@ struct Exporter::Job {
         has_room_us(now.monotonic_us) {
     with_keys ? void(keys.emplace(exporter.post_)) : rdb.End();
     exporter.Wake();
+    if (with_keys && exporter.space_.index_bytes() != 0)
+      LogWarning("an RDB file has no indexes: send FT.CREATE to the server that loads it");
   }
 
   RdbWriter rdb;
@@ -40,8 +43,13 @@ struct Exporter::Job {
 };
 
 Exporter::Exporter(const Config& config, PostOffice& post, const BlockRunner& blocks,
-                   Clients& clients, uint64_t seed)
-    : config_(config), post_(post), blocks_(blocks), clients_(clients), random_state_(seed) {}
+                   const SpaceLimits& space, Clients& clients, uint64_t seed)
+    : config_(config),
+      post_(post),
+      blocks_(blocks),
+      space_(space),
+      clients_(clients),
+      random_state_(seed) {}
 
 Exporter::~Exporter() = default;
 

@@ -17,11 +17,13 @@ namespace cartwheel::server {
 class BlockRunner;
 class PostOffice;
 
+class SpaceLimits;
+
 class Exporter {
  public:
   // All references outlive it.
-  Exporter(const Config& config, PostOffice& post, const BlockRunner& blocks, Clients& clients,
-           uint64_t seed);
+  Exporter(const Config& config, PostOffice& post, const BlockRunner& blocks,
+           const SpaceLimits& space, Clients& clients, uint64_t seed);
   ~Exporter();
 
   // Returns why it cannot be done, or "". Then the file is the client's reply.
@@ -55,6 +57,7 @@ class Exporter {
   const Config& config_;
   PostOffice& post_;
   const BlockRunner& blocks_;
+  const SpaceLimits& space_;
   Clients& clients_;
   uint64_t random_state_;
   int64_t due_us_ = INT64_MAX;

@@ -65,6 +65,11 @@ std::string WhyNotAmongPrimaries(Args args) {
          ", which would also delete what the other primaries of its cluster hold";
 }
 
+bool IsAboutIndex(Args args) {
+  const Command* const command = FindByArgs(args);
+  return command != nullptr && (command->acl & kAclSearch) != 0;
+}
+
 // Returns the slots whose keys a command of a Redis Cluster deletes: TRIMSLOTS RANGES N FIRST LAST
 // ..., SFLUSH FIRST LAST ..., or CLUSTER FLUSHSLOT SLOT.
 SlotSet SlotsDeletedBy(Args args) {
@@ -283,6 +288,8 @@ bool Loader::RunWithoutKeys(Args args) {
     SwapDatabases(args);
   } else if (IsNamed(name, {"function"})) {
     RunFunctionCommand(args);
+  } else if (EqualsIgnoreCase(name.substr(0, 3), "ft.") && IsAboutIndex(args)) {
+    RunIndexCommand(args);
   } else if (IsNamed(name, {"trimslots", "sflush", "cluster"}) && detour_ != nullptr) {
     detour_->LoseTrack(SlotsDeletedBy(args), /*may_have_new_keys=*/false);
   } else if (IsNamed(name, {"eval", "evalsha"})) {
@@ -308,7 +315,14 @@ void Loader::RunFunctionCommand(Args args) {
   queue_.Add({Write::Kind::kSetting, database_}, args);
 }
 
+// A file cannot be asked for its indexes, so its commands run as they are.
+void Loader::RunIndexCommand(Args args) {
+  if (detour_ != nullptr) return detour_->NoteIndexCommand(args);
+  if (!only_deletes_) queue_.Add({Write::Kind::kValue}, args);
+}
+
 void Loader::Flush(Args args) {
+  if (detour_ != nullptr) detour_->NoteIndexCommand(args);
   if (detour_ != nullptr && !detour_->ReplaysAll())
     return detour_->LoseTrack(SlotSet().set(), /*may_have_new_keys=*/false);
   if (queue_.found_keys())

@@ -50,6 +50,8 @@ class Loader {
     virtual void LoseTrack(const SlotSet& slots, bool may_have_new_keys) = 0;
     // Whether it takes no key so far, and only this loader writes.
     virtual bool ReplaysAll() const = 0;
+    // The source has run a command that may have changed an index or an alias.
+    virtual void NoteIndexCommand(Args command) = 0;
 
    protected:
     ~Detour() = default;
@@ -105,6 +107,7 @@ class Loader {
   void LeaveOutCommand(Args args);
   bool RunWithoutKeys(Args args);
   void RunFunctionCommand(Args args);
+  void RunIndexCommand(Args args);
   void Flush(Args args);
   void SwapDatabases(Args args);
   void RunOnKeys(ReplayedCommand& replayed, int64_t now_ms);

@@ -32,6 +32,7 @@ Shard::~Shard() {
 bool Shard::Work(Now now, bool reads) {
   Poll(now);
   if (!info_) return false;
+  indexes_.Work(now);
   bool more = false;
   if (replica_) more = replica_->Work(now, reads && shared_.copier.has_room());
   if (replica_ && !replica_->refusal().empty()) {
@@ -51,6 +52,7 @@ void Shard::Follow(const Primary& primary) {
   if (std::exchange(primary_, primary).address == primary.address) return;
   LogNotice("the import follows the new primary at " + primary.address.name());
   client_.MoveTo(primary.address);
+  indexes_.MoveTo(primary.address);
   poll_at_us_ = 0;
   if (functions_ == Functions::kAsked) functions_ = Functions::kWanted;
   replica_ ? replica_->MoveTo(primary.address) : notices_->MoveTo(primary.address);
@@ -249,6 +251,7 @@ bool Shard::is_caught_up() const {
 
 void Shard::BeginLastCopies() {
   for (const StoredKey& key : loader_.queue().TakeDoubts()) shared_.copier.Note(key);
+  indexes_.ReadAgain();
   if (!notices_) return;
   functions_ = Functions::kWanted;
   poll_at_us_ = 0;
@@ -260,7 +263,8 @@ void Shard::BeginLastCopies() {
 
 // Notices are not waited for. None is read during the last copies, and a comparison follows them.
 bool Shard::is_idle() const {
-  return !scan_ && functions_ == Functions::kCurrent && loader_.queue().is_idle();
+  return !scan_ && functions_ == Functions::kCurrent && indexes_.is_current() &&
+         loader_.queue().is_idle();
 }
 
 // ---- the status

@@ -10,6 +10,7 @@
 #include "server/features/transfer/copier.h"
 #include "server/features/transfer/notice_link.h"
 #include "server/features/transfer/replica_link.h"
+#include "server/features/transfer/source_indexes.h"
 #include "server/features/transfer/source_info.h"
 
 namespace cartwheel::server {
@@ -72,6 +73,7 @@ class Shard final : Loader::Detour {
   void Take(const StoredKey& key) override { shared_.copier.Note(key); }
   void LoseTrack(const SlotSet& slots, bool may_have_new_keys) override;
   bool ReplaysAll() const override;
+  void NoteIndexCommand(Args command) override { indexes_.Note(command); }
 
   void Poll(Now now);
   void OnPolled(const std::vector<FlatReply>& answers);
@@ -98,6 +100,7 @@ class Shard final : Loader::Detour {
   std::set<uint64_t> databases_ = {0};     // that have had keys
   enum class Functions : uint8_t { kCurrent, kWanted, kAsked };
   Functions functions_ = Functions::kCurrent;
+  SourceIndexes indexes_{shared_.dialer, client_.address(), loader_.queue(), shared_.tally};
 
   // One of these two.
   std::optional<ReplicaLink> replica_;

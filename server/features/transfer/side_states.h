@@ -9,7 +9,13 @@
 namespace cartwheel::server {
 
 // The numbers are stored in backups.
-enum class SideState : uint8_t { kFunctions = 0, kUsers = 1, kTagRules = 2, kOptions = 3 };
+enum class SideState : uint8_t {
+  kFunctions = 0,
+  kUsers = 1,
+  kTagRules = 2,
+  kOptions = 3,
+  kIndexes = 4
+};
 
 struct SideStateRow {
   SideState state;
@@ -23,6 +29,7 @@ inline constexpr SideStateRow kSideStates[] = {
     {SideState::kFunctions, "functions", "", true},
     {SideState::kUsers, "users", "USERS", true},
     {SideState::kTagRules, "tag rules", "", false},
+    {SideState::kIndexes, "indexes", "", true},
     {SideState::kOptions, "shared options", "OPTIONS", false}};
 
 inline std::string WhatImportsLack() {
@@ -32,7 +39,7 @@ inline std::string WhatImportsLack() {
     names.append(names.empty() ? "" : ", ").append(row.name);
     if (row.is_imported) names.append(" (but for DYN.IMPORT CUTOVER ").append(row.word).append(")");
   }
-  return "an import does not bring: " + names;
+  return "an import does not bring: " + names + ", and from an RDB file the indexes of search";
 }
 
 }  // namespace cartwheel::server

@@ -45,6 +45,7 @@ std::optional<FlatReply> IncomingReplies::Next() {
     if (is_array && kind == '-' && reply.error_inside.empty()) reply.error_inside = text;
     (is_array ? reply.items.emplace_back() : reply.text) = text;
   }
+  if (is_array) reply.encoded = bytes_.substr(taken_, bytes_.size() - rest.size() - taken_);
   taken_ = bytes_.size() - rest.size();
   return reply;
 }

@@ -22,6 +22,7 @@ struct FlatReply {
   bool is_null = false;
   std::string text;                // of anything but an array
   std::vector<std::string> items;  // of an array and the arrays in it, in order
+  std::string encoded{};           // an array as it has come
   std::string error_inside{};      // the first item that is an error
 };
 

@@ -14,7 +14,7 @@ Transfers::Transfers(Server& server, const CoreParts& core, PostOffice& post, Jo
       importer(dialer, core.config, core.replica, core.member, core.clients, core.access,
                core.lifecycle, jobs),
       inspector(core.clients),
-      exporter(core.config, post, core.blocks, core.clients, core.options.seed),
+      exporter(core.config, post, core.blocks, core.space, core.clients, core.options.seed),
       replicas(core.config, core.replica, core.member, core.clients, core.subscribers, news),
       drain(core.member, core.cluster_calls),
       post_(post) {}

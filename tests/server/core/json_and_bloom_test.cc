@@ -93,7 +93,7 @@ TEST_F(JsonAndBloom, WritesKeepTheExpiryAndAreToldToListeners) {
 
 TEST_F(JsonAndBloom, CategoriesGiveRightsAndOtherModulesAreNamedAsMissing) {
   EXPECT_THAT(Say("MODULE LIST"), testing::ContainsRegex(R"("name" "ReJSON".*"name" "bf")"));
-  EXPECT_EQ(Text("FT.SEARCH i *"), "ERR unknown command 'FT.SEARCH', as Cartwheel has no search");
+  EXPECT_EQ(Text("TS.GET t"), "ERR unknown command 'TS.GET', as Cartwheel has no time series");
   Say("ACL SETUSER default -@all +@json -@write +@bloom");
   EXPECT_EQ(Say("JSON.GET j") + Say("JSON.DEL j") + Say("BF.ADD b x"), "nil-NOPERM1");
 }
