@@ -103,12 +103,12 @@ Task<OrError<uint64_t>> RestoreClient::CountMatches() {
 }
 
 Task<OrError<>> RestoreClient::Run(std::span<const Restoration> restorations) {
+  client_.Ask({"SELECT", "0"});  // which has the indexes
   for (const Restoration& each : restorations) {
     each.user
         ? parts_.access.Set(*each.user, parts_.member.ClusterTime(turns_.now()))
         : client_.TryAll(std::vector<std::string_view>(each.command.begin(), each.command.end()));
   }
-  if (!client_.is_asking()) co_return OrError<>();
   const SourceClient::Answers answers = co_await AwaitAnswers();
   if (!answers) co_return std::unexpected(answers.error());
   const auto failed = std::ranges::find(*answers, true, &FlatReply::is_error);

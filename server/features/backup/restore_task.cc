@@ -230,12 +230,12 @@ RestoreTask::Step RestoreTask::FindRoom() {
 
 std::string RestoreTask::NamesOf(SideState state) {
   constexpr size_t kMostNames = 20;
-  const std::vector<Restoration>& all = restorations_[state];
-  return fmt::format(
-      "{}{}",
-      fmt::join(all | std::views::take(kMostNames) | std::views::transform(&Restoration::name),
-                ", "),
-      all.size() > kMostNames ? " and more" : "");
+  std::vector<std::string_view> all;
+  for (const Restoration& each : restorations_[state]) {
+    if (all.empty() || all.back() != each.name) all.push_back(each.name);
+  }
+  return fmt::format("{}{}", fmt::join(all | std::views::take(kMostNames), ", "),
+                     all.size() > kMostNames ? " and more" : "");
 }
 
 RestoreTask::Step RestoreTask::Plan() {
