@@ -219,7 +219,7 @@ constexpr RefusedOption kRefused[] = {
      "this is a file of Redis Sentinel, and each node answers Sentinel's clients by itself; give "
      "them the nodes' addresses, and put the primary's name into sentinel-master-names"},
     {"loadmodule", std::nullopt,
-     "JSON and Bloom filters are built in, and no other modules can be loaded"},
+     "JSON, Bloom filters and search are built in, and no other modules can be loaded"},
     {"include", std::nullopt, "only a configuration file includes others"},
     {"active-replica", "no", kNoReplication},
     {"multi-master", "no", kNoReplication},

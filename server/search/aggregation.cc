@@ -85,8 +85,7 @@ void Aggregation::Pass(size_t step, SearchRow row, Budget& budget) {
   } else if (const auto* const arrange = std::get_if<ArrangeStep>(&steps_[step])) {
     Hold(*arrange, held_[step], std::move(row), budget);
   } else {
-    Hold(std::get<GroupStep>(steps_[step]), held_[step], row, role_ == Role::kGateway && step == 0,
-         budget);
+    HoldEach(step, row, budget);
   }
   if (held_bytes_ + rows_.memory_bytes() > kMostSearchBytes) error_ = kTooLargeSearch;
 }
@@ -102,13 +101,33 @@ void Aggregation::Hold(const ArrangeStep& arrange, Held& held, SearchRow row, Bu
   held.heap.pop_back();
 }
 
-void Aggregation::Hold(const GroupStep& group, Held& held, const SearchRow& row, bool merges,
-                       Budget& budget) {
-  budget.Spend(NanosecondsInTree(held.groups.size()) + 150 * group.reducers.size());
-  SearchRow key;
-  key.reserve(group.by.size());
+// A row with a list is in the group of each of its values.
+void Aggregation::HoldEach(size_t step, const SearchRow& row, Budget& budget) {
+  const GroupStep& group = std::get<GroupStep>(steps_[step]);
+  const bool merges = role_ == Role::kGateway && step == 0;
+  const auto values_of = [&](size_t column) {
+    const SearchValue::List* const list = merges ? nullptr : row[column].list();
+    return list == nullptr || list->empty() ? std::span(&row[column], 1) : std::span(*list);
+  };
+  size_t groups = 1;
   for (const size_t column : group.by)
-    key.push_back(row[column].is_missing() ? SearchValue::Null{} : row[column]);
+    groups = std::min(groups * values_of(column).size(), kMostGroupsOfRow + 1);
+  if (groups > kMostGroupsOfRow) return void(error_ = "ERR a row can be in at most 10000 groups");
+  for (size_t i = 0; i < groups && held_bytes_ <= kMostSearchBytes; ++i) {
+    SearchRow key;
+    key.reserve(group.by.size());
+    for (size_t rest = i; const size_t column : group.by) {
+      const std::span<const SearchValue> values = values_of(column);
+      const SearchValue& value = values[std::exchange(rest, rest / values.size()) % values.size()];
+      key.push_back(value.is_missing() ? SearchValue::Null{} : value);
+    }
+    Hold(group, held_[step], std::move(key), row, merges, budget);
+  }
+}
+
+void Aggregation::Hold(const GroupStep& group, Held& held, SearchRow key, const SearchRow& row,
+                       bool merges, Budget& budget) {
+  budget.Spend(NanosecondsInTree(held.groups.size()) + 150 * group.reducers.size());
   const auto [at, is_new] = held.groups.try_emplace(std::move(key), group.reducers.size());
   if (is_new)
     held_bytes_ += MemoryBytesOf(at->first) + sizeof(ReducerState) * (1 + group.reducers.size());

@@ -91,7 +91,9 @@ class Aggregation {
 
   void Pass(size_t step, SearchRow row, Budget& budget);
   void Hold(const ArrangeStep& arrange, Held& held, SearchRow row, Budget& budget);
-  void Hold(const GroupStep& group, Held& held, const SearchRow& row, bool merges, Budget& budget);
+  void HoldEach(size_t step, const SearchRow& row, Budget& budget);
+  void Hold(const GroupStep& group, Held& held, SearchRow key, const SearchRow& row, bool merges,
+            Budget& budget);
   bool Release(const ArrangeStep& arrange, Held& held, Budget& budget);
   bool Release(const GroupStep& group, Held& held, Budget& budget);
 

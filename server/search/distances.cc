@@ -119,6 +119,7 @@ float ProductInLanes(std::span<const int16_t> query, const int8_t* stored) {
     auto even = hn::Zero(wide);
     auto odd = hn::Zero(wide);
     const size_t end = std::min(begin + kAtOnce, query.size());
+    HWY_UNROLL(8)
     for (size_t at = begin; at < end; at += hn::Lanes(tag)) {
       even = hn::ReorderWidenMulAccumulate(wide, hn::LoadU(tag, query.data() + at),
                                            hn::PromoteTo(tag, hn::LoadU(narrow, stored + at)), even,

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cluster/replica/prefetcher.h"
 #include "server/execute/stored_items.h"
 #include "server/json/json_number.h"
 #include "server/json/json_printer.h"
@@ -41,6 +42,10 @@ void DocumentReader::End() {
   items_.reset();
   converted_.clear();
   budget_ = nullptr;
+}
+
+void DocumentReader::Prefetch(std::span<const cluster::KeyRef> keys) {
+  replica_.prefetcher().Prefetch(keys);
 }
 
 DocumentReader::Found DocumentReader::Open(std::string_view key, bool is_json) {

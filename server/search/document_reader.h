@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,6 +44,7 @@ class DocumentReader {
   void End();
   int64_t now_ms() const { return now_ms_; }
 
+  void Prefetch(std::span<const cluster::KeyRef> keys);
   // Takes a stored name. A key of another type is nothing.
   Found Open(std::string_view key, bool is_json);
   // Returns the name of a damaged key that was met since the last call, or nullopt.

@@ -60,7 +60,7 @@ Evaluated CountOccurrences(const Operands& operands) {
   return count;
 }
 
-// An offset or a length below 0 counts from the end.
+// An offset or a length below 0 counts from the end. An offset outside the text gives nothing.
 Evaluated Substring(const Operands& operands) {
   if (operands[0].text() == nullptr || operands[1].number() == nullptr ||
       operands[2].number() == nullptr)
@@ -71,7 +71,7 @@ Evaluated Substring(const Operands& operands) {
                ? 0
                : std::clamp(std::trunc(number) + (number <= -1 ? most : 0), 0.0, most);
   };
-  const double offset = within(*operands[1].number(), size);
+  const double offset = *operands[1].number() < -size ? size : within(*operands[1].number(), size);
   const double length = within(*operands[2].number(), size - offset);
   return operands[0].text()->substr(static_cast<size_t>(offset), static_cast<size_t>(length));
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <functional>
 #include <utility>
 
 #include "storage/check.h"
@@ -10,21 +9,22 @@
 namespace cartwheel::server {
 
 bool Hits::IsBefore(const Hit& a, const Hit& b) const {
-  const double* const x = a.rank.number();
-  const double* const y = b.rank.number();
-  if (x != nullptr && y != nullptr) {
-    if (*x != *y) return is_descending_ ? *x > *y : *x < *y;
-  } else if (a.rank.is_missing() != b.rank.is_missing()) {
-    return b.rank.is_missing();
-  } else if (const auto order = a.rank <=> b.rank; order != 0) {
-    return is_descending_ ? order > 0 : order < 0;
+  const Rank& x = a.rank;
+  const Rank& y = b.rank;
+  if (x.number() < y.number()) return !is_descending_;
+  if (x.number() > y.number()) return is_descending_;
+  if (x.is_missing() != y.is_missing()) return y.is_missing();
+  if (x.other() != nullptr || y.other() != nullptr) {
+    const auto order = x.other() != nullptr && y.other() != nullptr ? *x.other() <=> *y.other()
+                                                                    : x.value() <=> y.value();
+    if (order != 0) return is_descending_ ? order > 0 : order < 0;
   }
   return index_->KeyOf(a.document) < index_->KeyOf(b.document);
 }
 
 void Hits::Offer(Hit hit, Budget& budget) {
   storage::Check(in_heap_ == kept_.size() && most_ > 0, "hits are offered before they are sorted");
-  const auto is_before = std::bind_front(&Hits::IsBefore, this);
+  const auto is_before = [this](const Hit& a, const Hit& b) { return IsBefore(a, b); };
   budget.Spend(30);
   if (kept_.size() == most_) {
     has_dropped_ = true;
@@ -38,16 +38,17 @@ void Hits::Offer(Hit hit, Budget& budget) {
   kept_.push_back(std::move(hit));
   std::ranges::push_heap(kept_, is_before);
   in_heap_ = kept_.size();
-  const double* const worst = kept_.front().rank.number();
-  worst_number_ = kept_.size() == most_ && worst != nullptr ? *worst : NAN;
+  worst_number_ = kept_.size() == most_ ? kept_.front().rank.number() : NAN;
 }
 
 bool Hits::Sort(Budget& budget) {
-  if (has_dropped_ && !border_) border_ = kept_.front();
+  if (has_dropped_ && !border_)
+    border_ = {Rank(kept_.front().rank.value()), kept_.front().document, false, 0};
   for (; in_heap_ > 1; --in_heap_) {
     if (budget.is_spent()) return false;
     budget.Spend(40 * static_cast<size_t>(std::bit_width(in_heap_)));
-    std::ranges::pop_heap(std::span(kept_).first(in_heap_), std::bind_front(&Hits::IsBefore, this));
+    std::ranges::pop_heap(std::span(kept_).first(in_heap_),
+                          [this](const Hit& a, const Hit& b) { return IsBefore(a, b); });
   }
   return true;
 }

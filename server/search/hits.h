@@ -5,8 +5,12 @@
 // "Optimal multi-step k-nearest neighbor search", 1998), as far as those reach that were kept.
 #pragma once
 
+#include <cmath>
 #include <cstddef>
+#include <memory>
 #include <optional>
+#include <span>
+#include <utility>
 #include <vector>
 
 #include "server/search/budget.h"
@@ -15,8 +19,31 @@
 
 namespace cartwheel::server {
 
+// A SearchValue that is quick to move and to compare if it is a number.
+class Rank {
+ public:
+  explicit Rank(double number) : number_(number) {}
+  explicit Rank(SearchValue value) : number_(value.number() != nullptr ? *value.number() : NAN) {
+    if (std::isnan(number_) && !value.is_missing())
+      other_ = std::make_unique<SearchValue>(std::move(value));
+  }
+
+  // Returns NaN for each other value.
+  double number() const { return number_; }
+  const SearchValue* other() const { return other_.get(); }
+  bool is_missing() const { return std::isnan(number_) && other_ == nullptr; }
+  SearchValue value() const {
+    return other_ != nullptr ? *other_ : is_missing() ? SearchValue() : SearchValue(number_);
+  }
+  size_t memory_bytes() const { return other_ != nullptr ? other_->memory_bytes() : 0; }
+
+ private:
+  double number_;
+  std::unique_ptr<SearchValue> other_;
+};
+
 struct Hit {
-  SearchValue rank;
+  Rank rank;
   DocumentId document;
   bool is_exact;  // otherwise the true rank is no better
   IndexTime judged_at;
@@ -36,6 +63,12 @@ class Hits {
     has_dropped_ |= !is_wanted;
     return is_wanted;
   }
+  // Returns nullopt unless hits are being dropped, and only those with numbers in a range are not.
+  std::optional<NumberRange> WantedRanks() const {
+    if (!has_dropped_ || std::isnan(worst_number_)) return std::nullopt;
+    return is_descending_ ? NumberRange{.least = worst_number_}
+                          : NumberRange{.most = worst_number_};
+  }
   void Offer(Hit hit, Budget& budget);
   size_t size() const { return kept_.size(); }
   size_t memory_bytes() const { return bytes_; }
@@ -46,14 +79,16 @@ class Hits {
 
   // Returns nullopt if none is left.
   std::optional<Hit> TakeBest();
+  // Those that have not been taken yet, the best first.
+  std::span<const Hit> untaken() const { return std::span(kept_).subspan(taken_); }
   void PutBack(Hit hit);
   // Whether no hit that is left or was dropped comes before this one.
   bool IsBest(const Hit& hit) const;
   // Whether there are matches beyond those that TakeBest gives.
   bool has_dropped() const { return has_dropped_; }
+  bool IsBefore(const Hit& a, const Hit& b) const;
 
  private:
-  bool IsBefore(const Hit& a, const Hit& b) const;
   const Hit* Best() const;
 
   const SearchIndex* index_;

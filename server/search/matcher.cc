@@ -1,6 +1,7 @@
 #include "server/search/matcher.h"
 
 #include <algorithm>
+#include <array>
 #include <boost/container/flat_map.hpp>
 #include <cmath>
 #include <numeric>
@@ -24,12 +25,18 @@ void RemovePart(Matcher::Documents& all, const Matcher::Documents& part) {
       all, [&](DocumentId each) { return next != part.end() && *next == each && (++next, true); });
 }
 
-// The loop has no branch, so the looks at several documents overlap.
+// No look at a document depends on an earlier one, so their waits for memory overlap.
 void KeepIf(Matcher::Documents& documents, const auto& holds) {
+  std::array<uint16_t, 256> hold;
   size_t kept = 0;
-  for (const DocumentId document : documents) {
-    documents[kept] = document;
-    kept += holds(document) ? 1 : 0;
+  for (size_t first = 0; first < documents.size(); first += hold.size()) {
+    DocumentId* const all = documents.data();
+    const size_t count = std::min(hold.size(), documents.size() - first);
+    for (size_t i = 0; i < count; ++i) hold[i] = holds(all[first + i]) ? 1 : 0;
+    for (size_t i = 0; i < count; ++i) {
+      all[kept] = all[first + i];
+      kept += hold[i];
+    }
   }
   documents.resize(kept);
 }
@@ -205,10 +212,13 @@ bool Matcher::AppendCandidates(const Node& node, DocumentRange range, Documents&
   return is_exact;
 }
 
+// A range of numbers lists its documents in no order, so each look at one waits for memory.
 const Matcher::Node& Matcher::DriverOf(const Node& node) const {
+  constexpr size_t kCostOfRange = 6;
   if (node.query->kind != NodeKind::kAnd) return node;
   return DriverOf(*std::ranges::min_element(node.children, {}, [this](const Node& child) {
-    return std::pair(!ListsQuickly(child), child.estimate);
+    return std::pair(!ListsQuickly(child),
+                     child.estimate * (child.query->kind == NodeKind::kNumbers ? kCostOfRange : 1));
   }));
 }
 
@@ -227,7 +237,9 @@ DocumentId Matcher::FindCandidates(DocumentId begin, Documents& out, Budget& bud
   given_at_ = index_.now();
   if (lists) {
     if (AppendCandidates(driver, range, out)) given_ = &driver;
-    const bool is_one_list = driver.terms.size() == 1;
+    const bool is_one_list = driver.query->kind == NodeKind::kNumbers
+                                 ? !contents_.NumbersOf(driver.query->field).values().has_several()
+                                 : driver.terms.size() == 1;
     if (!is_one_list) DropRepeats(out, range);
   } else {
     out.resize(range.end - begin);
@@ -311,14 +323,10 @@ void Matcher::KeepAnyOrNone(const Node& node, Documents& documents, Budget& budg
 }
 
 void Matcher::KeepWithNumbers(const QueryNode& query, Documents& documents, Budget& budget) const {
-  const ValuesByDocument<double>& values = contents_.NumbersOf(query.field).values();
-  if (query.kind == NodeKind::kNumbers && !values.has_several()) {
-    const auto [least, most] = query.numbers;
-    return KeepIf(documents, [&](DocumentId it) {
-      const double number = values.FirstOf(it);
-      return static_cast<int>(number >= least) + static_cast<int>(number <= most) == 2;
-    });
-  }
+  const NumberColumn& column = contents_.NumbersOf(query.field);
+  const ValuesByDocument<double>& values = column.values();
+  if (query.kind == NodeKind::kNumbers && !values.has_several())
+    return documents.resize(column.KeepWithFirstIn(query.numbers, documents));
   const auto fits = [&](double number) {
     if (!query.numbers.Has(number)) return false;
     budget.Spend(60);

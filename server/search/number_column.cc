@@ -1,6 +1,7 @@
 #include "server/search/number_column.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "storage/check.h"
 
@@ -55,11 +56,40 @@ void NumberColumn::AppendTo(std::vector<DocumentId>& out, NumberRange numbers,
   }
 }
 
+NumberColumn::Coarse NumberColumn::CoarseOf(double value) const {
+  const auto distance = static_cast<float>(std::clamp(value - origin_, -1e38, 1e38));
+  const auto size = static_cast<Coarse>(std::bit_cast<uint32_t>(std::abs(distance)) >> 16);
+  return static_cast<Coarse>(0x8000 + (distance < 0 ? -size : size));
+}
+
+size_t NumberColumn::KeepWithFirstIn(NumberRange numbers, std::span<DocumentId> documents) const {
+  if (numbers.least > numbers.most) return 0;
+  const Coarse least = CoarseOf(numbers.least);
+  const auto width = static_cast<Coarse>(CoarseOf(numbers.most) - least);
+  size_t kept = 0;
+  for (size_t first = 0; first < documents.size(); first += 64) {
+    // This loop has no branch on a value and no store, so its waits for memory overlap.
+    uint64_t may_fit = 0;
+    for (size_t i = std::min(first + 64, documents.size()); i-- > first;)
+      may_fit =
+          2 * may_fit + (static_cast<Coarse>(coarse_.Get(documents[i]) - least) <= width ? 1 : 0);
+    for (; may_fit != 0; may_fit &= may_fit - 1) {
+      const DocumentId document = documents[first + static_cast<size_t>(std::countr_zero(may_fit))];
+      const auto above = static_cast<Coarse>(coarse_[document] - least);
+      if ((above != 0 && above != width) || numbers.Has(values_.FirstOf(document)))
+        documents[kept++] = document;
+    }
+  }
+  return kept;
+}
+
 void NumberColumn::Set(DocumentId document, std::span<const double> values) {
   const std::span<const double> before = values_.Of(document);
   if (std::ranges::equal(before, values)) return;
   for (const double value : before) Erase({value, document});
+  if (size_ == 0 && !values.empty()) origin_ = std::isfinite(values[0]) ? values[0] : 0;
   for (const double value : values) Insert({value, document});
+  coarse_.Reach(document) = values.empty() ? kNoValue : CoarseOf(values[0]);
   values_.Set(document, values);
 }
 

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <compare>
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <vector>
 
@@ -34,7 +35,11 @@ class NumberColumn {
   size_t Estimate(NumberRange numbers, size_t enough) const;
   // Appends a document once for each of its values in the range. It looks at all these values.
   void AppendTo(std::vector<DocumentId>& out, NumberRange numbers, DocumentRange documents) const;
-  size_t memory_bytes() const { return size_ * (sizeof(double) + sizeof(Entry) * 3 / 2); }
+  // Moves the documents whose first value is in the range to the front, and returns their number.
+  size_t KeepWithFirstIn(NumberRange numbers, std::span<DocumentId> documents) const;
+  size_t memory_bytes() const {
+    return size_ * (sizeof(double) + sizeof(Coarse) + sizeof(Entry) * 3 / 2);
+  }
 
   // No value is NaN.
   void Set(DocumentId document, std::span<const double> values);
@@ -47,11 +52,19 @@ class NumberColumn {
     auto operator<=>(const Entry&) const = default;
   };
 
+  // The first 16 bits of a value's distance from `origin_`, in the order of the values. Most looks
+  // at a document need no more, and these take a quarter of the processor's cache.
+  using Coarse = uint16_t;
+  static constexpr Coarse kNoValue = 0;
+
+  Coarse CoarseOf(double value) const;
   size_t BucketOf(const Entry& entry) const;
   void Insert(const Entry& entry);
   void Erase(const Entry& entry);
 
   ValuesByDocument<double> values_{NAN};
+  PagedArray<Coarse> coarse_{kNoValue};  // of first values
+  double origin_ = 0;
   // A B-tree of two levels. Each entry of bucket i is at least borders_[i - 1], and no entry of an
   // earlier bucket is more.
   std::vector<std::vector<Entry>> buckets_{1};

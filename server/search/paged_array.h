@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/search/huge_pages.h"
+
 namespace cartwheel::server {
 
 // The number of a document in its index, which it keeps while it lives.
@@ -28,7 +30,7 @@ class PagedArray {
   // Grows the array up to that element. This may move the others.
   T& Reach(size_t at) {
     for (; size_ <= at; ++size_) {
-      if (size_ % kInBlock == 0) blocks_.emplace_back().reserve(size_ == 0 ? 0 : kInBlock);
+      if (size_ % kInBlock == 0) AddBlock();
       blocks_.back().push_back(blank_);
     }
     return (*this)[at];
@@ -44,7 +46,16 @@ class PagedArray {
  private:
   static constexpr size_t kInBlock = 4096;
 
-  std::vector<std::vector<T>> blocks_;
+  // A small array would waste most of a huge page.
+  void AddBlock() {
+    if (pages_ == nullptr && size_ * sizeof(T) >= HugePages::kPageBytes / 2)
+      pages_ = std::make_unique<HugePages>();
+    blocks_.emplace_back(pages_ != nullptr ? pages_.get() : std::pmr::new_delete_resource())
+        .reserve(size_ == 0 ? 0 : kInBlock);
+  }
+
+  std::unique_ptr<HugePages> pages_;
+  std::vector<std::pmr::vector<T>> blocks_;
   size_t size_ = 0;
   T blank_;
 };
@@ -59,6 +70,10 @@ class ValuesByDocument {
   bool has_several() const { return !several_.empty(); }
   // Returns `none` if the document has no value.
   const T& FirstOf(DocumentId document) const { return firsts_.Get(document); }
+  // FirstOf for many. The loop is so short that their waits for memory overlap.
+  void Gather(std::span<const DocumentId> documents, T* __restrict out) const {
+    for (const DocumentId document : documents) *out++ = FirstOf(document);
+  }
   std::span<const T> Of(DocumentId document) const {
     const T& first = FirstOf(document);
     if (first == none_ || std::isnan(first)) return {};

@@ -118,7 +118,8 @@ class QueryParser {
     size_t edits = 0;
     while (!has_star_before && edits < 3 && in_.Take("%")) ++edits;
     std::string word = in_.TakeAdjacent('$') ? std::string(in_.TakeParameter()) : in_.TakeName();
-    if (word.empty() && has_star_before) return QueryNode{.kind = Kind::kAll};
+    if (word.empty() && has_star_before && (depth_ == 1 || !is_dialect_1()))
+      return QueryNode{.kind = Kind::kAll};
     if (word.empty()) in_.Fail();
     for (size_t i = 0; i < edits; ++i) in_.Expect("%");
     if (edits > 0) return Pattern(kFuzzy, std::move(word), edits, fields);
@@ -185,9 +186,10 @@ class QueryParser {
 
   // ---- fields
 
-  // Dialect 1 finds nothing in a field that the schema lacks.
+  // Dialect 1 finds nothing in a field that the schema lacks. LangChain does not escape dots.
   std::optional<FieldId> TakeField() {
-    const std::string name = in_.TakeName();
+    std::string name = in_.TakeName();
+    while (in_.TakeAdjacent('.')) name += '.' + in_.TakeName();
     const auto field = index_.FieldNamed(name);
     if (name.empty()) in_.Fail();
     if (!field && !is_dialect_1()) in_.Fail("Syntax error: Unknown field `" + Cited(name) + '`');
@@ -215,6 +217,7 @@ class QueryParser {
     }
     in_.Expect(":");
     if (fields.empty() && in_.Take("{")) return Tags(field);
+    if (fields.empty() && in_.Take("({")) return TagsInParentheses(field);
     if (fields.empty() && in_.Take("[")) return Bracket(field);
     if (Has(field, Type::kText)) fields.push_back(*field);
     std::ranges::sort(fields);
@@ -254,6 +257,14 @@ class QueryParser {
     if (!in_.TakeNext("}")) in_.Fail();
     if (!exact.names.empty()) Adopt(any, std::move(exact));
     return may_match ? *Simplified(std::move(any)) : QueryNode();
+  }
+
+  Parsed TagsInParentheses(std::optional<FieldId> field) {
+    QueryNode any{.kind = Kind::kOr};
+    do Adopt(any, Tags(field));
+    while (in_.TakeNext("|") && (in_.Expect("{"), in_.ok()));
+    in_.Expect(")");
+    return Simplified(std::move(any));
   }
 
   Parsed Comparison(std::optional<FieldId> field) {
@@ -373,6 +384,10 @@ class QueryParser {
     } else if (is_of_vector &&
                (name == "epsilon" || name == "batch_size" || name == "shard_k_ratio")) {
       if (number <= 0) FailAttribute(name, value);  // they trade exactness that is never given up
+      const QueryVector& of =
+          query_.vectors[node == nullptr ? query_.nearest->vector : node->vector];
+      if (name == "epsilon" && !index_.fields[of.field].vector.has_graph)
+        in_.FailWith("ERR Invalid option: EPSILON is only for HNSW");
     } else if (name == "phonetic") {
       in_.FailWith("ERR Cartwheel has no PHONETIC matching");
     } else if (node != nullptr && name == "weight" && number >= 0 && number <= 1e9) {

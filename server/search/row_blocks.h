@@ -2,64 +2,55 @@
 // so all but the first few lie in huge pages.
 #pragma once
 
+#include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
-#include "storage/check.h"
-#include "storage/lazy_memory.h"
+#include "server/search/huge_pages.h"
 
 namespace cartwheel::server {
 
 class RowBlocks {
  public:
-  static constexpr size_t kCacheLine = 64;
+  static constexpr size_t kCacheLine = HugePages::kCacheLine;
 
   explicit RowBlocks(size_t least_row_bytes)
       : row_bytes_((least_row_bytes + kCacheLine - 1) / kCacheLine * kCacheLine),
-        in_first_(static_cast<uint32_t>(kFirstBytes / row_bytes_)),
-        in_block_(static_cast<uint32_t>(kBlockBytes / row_bytes_)) {}
+        shift_(std::bit_width(HugePages::kPageBytes / row_bytes_) - 1) {}
 
   size_t row_bytes() const { return row_bytes_; }
   char* operator[](uint32_t row) const {
-    if (row < in_first_) return starts_[0] + row * row_bytes_;
-    row -= in_first_;
-    return starts_[1 + row / in_block_] + row % in_block_ * row_bytes_;
+    return blocks_[row >> shift_] + (row & ((1U << shift_) - 1)) * row_bytes_;
   }
   // Makes sure that the row exists. A new row has zeros.
   void Reach(uint32_t row) {
-    while (blocks_.empty() || row >= in_first_ + (blocks_.size() - 1) * in_block_) {
-      auto block =
-          std::make_unique<storage::LazyMemory>(blocks_.empty() ? kFirstBytes : kBlockBytes);
-      storage::Check(block->size() != 0, "there is memory for vectors");
-      if (blocks_.empty()) block->UseSmallPages();
-      starts_.push_back(block->data());
-      blocks_.push_back(std::move(block));
+    if (blocks_.empty()) {
+      first_ = std::make_unique<storage::LazyMemory>(row_bytes_ << shift_);
+      storage::Check(first_->size() != 0, "there is memory for vectors");
+      first_->UseSmallPages();
+      blocks_.push_back(first_->data());
     }
+    while (row >> shift_ >= blocks_.size())
+      blocks_.push_back(static_cast<char*>(pages_.allocate(row_bytes_ << shift_)));
   }
   void Prefetch(uint32_t row) const {
     constexpr size_t kMostBytes = 1024;  // the processor goes on by itself
     const char* const bytes = (*this)[row];
-    for (size_t at = 0; at < row_bytes_ && at < kMostBytes; at += kCacheLine)
-      __builtin_prefetch(bytes + at);
+    for (size_t at = 0; at < std::min(row_bytes_, kMostBytes); at += kCacheLine)
+      __builtin_prefetch(bytes + at, 0, 2);
   }
   // As PagedArray::Shrink. No row may be used afterwards.
-  bool Shrink() {
-    if (blocks_.empty()) return false;
-    blocks_.pop_back();
-    return true;
-  }
+  bool Shrink() { return pages_.Shrink(); }
 
  private:
-  static constexpr size_t kFirstBytes = 2 << 20;
-  static constexpr size_t kBlockBytes = 32 << 20;
-
   size_t row_bytes_;
-  uint32_t in_first_;
-  uint32_t in_block_;
-  std::vector<char*> starts_;
-  std::vector<std::unique_ptr<storage::LazyMemory>> blocks_;
+  int shift_;  // a block has 2^shift_ rows
+  std::vector<char*> blocks_;
+  std::unique_ptr<storage::LazyMemory> first_;
+  HugePages pages_;
 };
 
 }  // namespace cartwheel::server

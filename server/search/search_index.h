@@ -40,6 +40,10 @@ class SearchIndex {
   bool AreAllIn(const cluster::PartitionSet& partitions) const {
     return (occupied_ & ~partitions).none();
   }
+  void Prefetch(DocumentId document) const {
+    __builtin_prefetch(&documents_[document]);
+    __builtin_prefetch(&StoredNameOf(document));
+  }
   uint64_t CountIn(const cluster::PartitionSet& partitions) const;
   double ScoreOf(DocumentId document) const { return documents_[document].score; }
   // Returns INT64_MAX if nothing of it expires.

@@ -21,6 +21,7 @@ inline constexpr int kMostQueryLevels = 128;
 inline constexpr size_t kMostQueryParts = 65'536;
 inline constexpr size_t kMostExpressionParts = 1024;
 inline constexpr size_t kMostSteps = 1024;
+inline constexpr size_t kMostGroupsOfRow = 10'000;
 inline constexpr uint64_t kMostRows = 1'000'000;
 inline constexpr size_t kMostCursors = 128;
 inline constexpr size_t kMostRunningSearches = 64;  // further ones wait

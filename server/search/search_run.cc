@@ -1,6 +1,7 @@
 #include "server/search/search_run.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "server/search/search_limits.h"
@@ -31,6 +32,8 @@ SearchRun::SearchRun(SearchIndex& index, const SearchRequest& request,
       partitions_(partitions),
       reader_(reader),
       nearest_in_(NearestFieldOf(index, request.query)),
+      is_exact_(nearest_in_ == nullptr || nearest_in_->graph() == nullptr ||
+                request.query.nearest->scans),
       skipped_(request.ranking && partitions.all() ? request.ranking->offset : 0) {}
 
 SearchRun::~SearchRun() {
@@ -68,8 +71,10 @@ OrError<SearchResult> SearchRun::TakeResult() {
   if (hits_ && hits_->memory_bytes() > kMostSearchBytes)
     return std::unexpected(std::string(kTooLargeSearch));
   aggregation_->Count(total_, 0);
-  return SearchResult{
-      .total = aggregation_->total(), .skipped = skipped_, .rows = std::move(aggregation_->rows())};
+  return SearchResult{.total = aggregation_->total(),
+                      .skipped = skipped_,
+                      .rows = std::move(aggregation_->rows()),
+                      .is_in_order = is_in_order_};
 }
 
 // Some more hits are kept than are wanted, since some may turn out worse. If they do not suffice,
@@ -80,6 +85,7 @@ void SearchRun::Begin(bool may_walk) {
   aggregation_.emplace(request_.ranking ? std::span<const SearchStep>() : request_.steps,
                        request_.columns.size(), Aggregation::Role::kOwner);
   total_ = taken_ = scanned_until_ = 0;
+  unfetched_ = SIZE_MAX;
   candidates_.clear();
   matches_.clear();
   next_candidate_ = next_match_ = 0;
@@ -90,8 +96,8 @@ void SearchRun::Begin(bool may_walk) {
   if (has_walked_) generation_ = nearest_in_->graph()->generation();
   if (!request_.ranking) return;
   const size_t wanted = request_.ranking->offset + request_.ranking->count;
-  kept_ = std::max(kept_, nearest_in_ == nullptr || has_walked_ ? wanted + wanted / 8 + kSpareHits
-                                                                : 2 * wanted + kSpareBounds);
+  kept_ = std::max(kept_, nearest_in_ == nullptr || !is_exact_ ? wanted + wanted / 8 + kSpareHits
+                                                               : 2 * wanted + kSpareBounds);
   hits_.emplace(index_, request_.ranking->is_descending, kept_);
 }
 
@@ -100,9 +106,7 @@ void SearchRun::Begin(bool may_walk) {
 bool SearchRun::WalkIsQuicker() const {
   constexpr double kLooksForResult = 8;
   const VectorGraph* const graph = nearest_in_ == nullptr ? nullptr : nearest_in_->graph();
-  if (graph == nullptr || !graph->is_whole() || request_.query.nearest->scans ||
-      request_.ranking->count == 0)
-    return false;
+  if (is_exact_ || !graph->is_whole() || request_.ranking->count == 0) return false;
   const auto all = static_cast<double>(index_.size());
   const double matches = static_cast<double>(matcher_.estimate()) *
                          static_cast<double>(index_.CountIn(partitions_)) / std::max(all, 1.0);
@@ -157,14 +161,12 @@ void SearchRun::JudgeNextCandidates(Budget& budget) {
 
 void SearchRun::OfferMatches(Budget& budget) {
   const SearchColumn column = hits_ ? request_.columns[request_.ranking->column] : SearchColumn();
-  const bool is_number = column.source == SearchColumn::Source::kSortKey &&
-                         index_.definition().fields[column.of].type == IndexField::Type::kNumeric;
-  const auto* const numbers =
-      is_number ? &index_.contents().NumbersOf(static_cast<FieldId>(column.of)).values() : nullptr;
+  if (column.source == SearchColumn::Source::kSortKey &&
+      index_.definition().fields[column.of].type == IndexField::Type::kNumeric)
+    return OfferNumbers(index_.contents().NumbersOf(static_cast<FieldId>(column.of)), budget);
   while (next_match_ < matches_.size() && !budget.is_spent()) {
     const DocumentId document = matches_[next_match_++];
     budget.Spend(5);
-    if (numbers != nullptr && !hits_->Wants(numbers->FirstOf(document))) continue;
     if (hits_) {
       Hit hit = HitOf(document, budget);
       hit.judged_at = matched_at_;
@@ -175,23 +177,61 @@ void SearchRun::OfferMatches(Budget& budget) {
   }
 }
 
-void SearchRun::OfferNearest(Budget& budget) {
-  constexpr size_t kRowsAhead = 3;
-  const VectorProbe& probe = matcher_.ProbeOf(request_.query.nearest->vector);
-  for (; next_match_ < matches_.size() && !budget.is_spent(); ++next_match_) {
-    const VectorId ahead = nearest_in_->vectors().FirstOf(
-        matches_[std::min(next_match_ + kRowsAhead, matches_.size() - 1)]);
-    if (ahead != kNoVector) nearest_in_->codes().Prefetch(ahead);
-    budget.Spend(nearest_in_->codes().estimate_ns());
-    const double least = nearest_in_->BoundsOf(probe, matches_[next_match_]).least;
-    if (hits_->Wants(least))
-      hits_->Offer({least, matches_[next_match_], false, matched_at_}, budget);
+std::span<DocumentId> SearchRun::TakeMatches(size_t most) {
+  const size_t count = std::min(most, matches_.size() - next_match_);
+  return std::span(matches_).subspan(std::exchange(next_match_, next_match_ + count), count);
+}
+
+void SearchRun::OfferNumbers(const NumberColumn& column, Budget& budget) {
+  std::array<double, 128> numbers;
+  std::span<DocumentId> documents = TakeMatches(numbers.size());
+  budget.Spend(5 * documents.size());
+  if (const std::optional<NumberRange> wanted = hits_->WantedRanks())
+    documents = documents.first(column.KeepWithFirstIn(*wanted, documents));
+  column.values().Gather(documents, numbers.data());
+  for (size_t i = 0; i < documents.size(); ++i) {
+    if (hits_->Wants(numbers[i]))
+      hits_->Offer({Rank(numbers[i]), documents[i], true, matched_at_}, budget);
   }
 }
 
+// All estimates come first, so that no branch on one of them holds up the fetching of rows.
+void SearchRun::OfferNearest(Budget& budget) {
+  constexpr size_t kRowsAhead = 3;
+  constexpr size_t kAtOnce = 64;
+  const VectorProbe& probe = matcher_.ProbeOf(request_.query.nearest->vector);
+  const VectorCodes& codes = nearest_in_->codes();
+  const std::span<const DocumentId> documents = TakeMatches(kAtOnce);
+  std::array<VectorId, kAtOnce> ids;
+  std::array<float, kAtOnce> estimates;
+  nearest_in_->vectors().Gather(documents, ids.data());
+  for (size_t i = 0, fetched = 0; i < documents.size(); ++i) {
+    for (; fetched < std::min(i + kRowsAhead + 1, documents.size()); ++fetched) {
+      if (ids[fetched] != kNoVector) codes.Prefetch(ids[fetched]);
+    }
+    if (ids[i] != kNoVector) estimates[i] = codes.Estimate(probe, ids[i]);
+  }
+  budget.Spend(documents.size() * codes.estimate_ns());
+  for (size_t i = 0; i < documents.size(); ++i) {
+    const double least = ids[i] == kNoVector
+                             ? INFINITY
+                             : LeastDistanceOf(documents[i], probe, {estimates[i], ids[i]});
+    if (hits_->Wants(least)) hits_->Offer({Rank(least), documents[i], false, matched_at_}, budget);
+  }
+}
+
+double SearchRun::LeastDistanceOf(DocumentId document, const VectorProbe& probe,
+                                  NearVector one) const {
+  if (nearest_in_->vectors().has_several()) return nearest_in_->BoundsOf(probe, document).least;
+  const VectorCodes& codes = nearest_in_->codes();
+  return (is_exact_ ? codes.CertainBounds(probe, one.id, one.estimate)
+                    : codes.LikelyBounds(probe, one.id, one.estimate))
+      .least;
+}
+
 Hit SearchRun::HitOf(DocumentId document, Budget& budget) {
-  return {maker_.ValueOf(document, request_.columns[request_.ranking->column], budget), document,
-          true, index_.now()};
+  return {Rank(maker_.ValueOf(document, request_.columns[request_.ranking->column], budget)),
+          document, true, index_.now()};
 }
 
 // ---- a walk through the graph. The unlinked vectors come first, since each may be linked
@@ -242,13 +282,11 @@ void SearchRun::OfferVector(NearVector near, IndexTime judged_at, Budget& budget
   const DocumentId document = codes.DocumentOf(near.id);
   if (document == kNoDocument) return;
   const VectorProbe& probe = matcher_.ProbeOf(request_.query.nearest->vector);
-  const double least = nearest_in_->vectors().has_several()
-                           ? nearest_in_->BoundsOf(probe, document).least
-                           : codes.LikelyBounds(probe, near.id, near.estimate).least;
+  const double least = LeastDistanceOf(document, probe, near);
   const bool is_wanted = hits_->Wants(least);
   if ((is_wanted || offered_.size() < request_.query.nearest->count) &&
       offered_.insert(document).second && is_wanted)
-    hits_->Offer({least, document, false, judged_at}, budget);
+    hits_->Offer({Rank(least), document, false, judged_at}, budget);
 }
 
 // ---- rows
@@ -261,10 +299,24 @@ bool SearchRun::StillMatches(DocumentId document, IndexTime judged_at, Budget& b
   return false;
 }
 
+void SearchRun::PrefetchHits() {
+  constexpr size_t kAtOnce = 16;
+  const std::span<const Hit> untaken = hits_->untaken();
+  const size_t count = std::min(
+      {untaken.size(), kAtOnce, request_.ranking->offset + request_.ranking->count - taken_});
+  unfetched_ = untaken.size() - count;
+  for (const Hit& hit : untaken.first(count)) index_.Prefetch(hit.document);
+  if (nearest_in_ == nullptr && (taken_ + count <= skipped_ || !request_.hit.has_fields)) return;
+  std::array<cluster::KeyRef, kAtOnce> keys;
+  for (size_t i = 0; i < count; ++i) keys[i] = {0, index_.StoredNameOf(untaken[i].document)};
+  reader_.Prefetch(std::span(keys).first(count));
+}
+
 void SearchRun::Load(Budget& budget) {
   constexpr size_t kTimesMoreHits = 8;
   if (taken_ == request_.ranking->offset + request_.ranking->count)
     return void(phase_ = Phase::kAggregates);
+  if (hits_->untaken().size() <= unfetched_) PrefetchHits();
   std::optional<Hit> hit = hits_->TakeBest();
   if (!hit && (hits_->has_dropped() || has_walked_)) {
     kept_ *= kTimesMoreHits;
@@ -275,11 +327,13 @@ void SearchRun::Load(Budget& budget) {
   budget.Spend(100);
   if (!StillMatches(document, hit->judged_at, budget)) return;
   if (!hit->is_exact || index_.ChangedAt(document) > hit->judged_at) {
-    hit = HitOf(document, budget);
+    // A bound that is only likely may have been too high.
+    const Hit before = *std::exchange(hit, HitOf(document, budget));
+    is_in_order_ &= !hits_->IsBefore(*hit, before);
     if (!hits_->IsBest(*hit)) return hits_->PutBack(*std::move(hit));
   }
   if (++taken_ > skipped_)
-    aggregation_->Add(maker_.RowOf(document, std::move(hit->rank), budget), budget);
+    aggregation_->Add(maker_.RowOf(document, hit->rank.value(), budget), budget);
 }
 
 }  // namespace cartwheel::server

@@ -22,6 +22,7 @@ struct SearchResult {
   uint64_t skipped = 0;  // rows before the first one
   uint64_t unfit = 0;    // for FT.INFO
   RowQueue rows{};
+  bool is_in_order = false;  // no document has changed its rank while the rows were made
 };
 
 class SearchRun {
@@ -59,13 +60,17 @@ class SearchRun {
   void Scan(Budget& budget);
   void JudgeNextCandidates(Budget& budget);
   void OfferMatches(Budget& budget);
+  std::span<DocumentId> TakeMatches(size_t most);
+  void OfferNumbers(const NumberColumn& column, Budget& budget);
   void OfferNearest(Budget& budget);
+  double LeastDistanceOf(DocumentId document, const VectorProbe& probe, NearVector one) const;
   Hit HitOf(DocumentId document, Budget& budget);
 
   void ScanUnlinked(Budget& budget);
   void Walk(Budget& budget);
   void OfferVector(NearVector near, IndexTime judged_at, Budget& budget);
 
+  void PrefetchHits();
   void Load(Budget& budget);
   bool StillMatches(DocumentId document, IndexTime judged_at, Budget& budget);
 
@@ -77,6 +82,7 @@ class SearchRun {
   Matcher matcher_{index_, request_.query, reader_};
   RowMaker maker_{index_, request_, matcher_, reader_};
   const VectorField* const nearest_in_;  // nullptr without KNN
+  const bool is_exact_;                  // otherwise a near vector may be missed
   const uint64_t skipped_;
 
   Phase phase_ = Phase::kBegins;
@@ -85,6 +91,9 @@ class SearchRun {
   std::optional<Hits> hits_;
   uint64_t total_ = 0;
   uint64_t taken_ = 0;  // hits that have become rows, or were skipped
+
+  bool is_in_order_ = true;
+  size_t unfetched_ = 0;  // so many of the last hits are not prefetched
 
   DocumentId scanned_until_ = 0;  // or a VectorId
   Matcher::Documents candidates_;

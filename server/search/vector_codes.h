@@ -6,6 +6,7 @@
 // stay floats: they take little room, and many of them would get the same bytes.
 #pragma once
 
+#include <boost/align/aligned_allocator.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -24,7 +25,7 @@ inline constexpr VectorId kNoVector = UINT32_MAX;
 
 // A vector from which distances are measured.
 struct VectorProbe {
-  std::vector<int16_t> codes;
+  std::vector<int16_t, boost::alignment::aligned_allocator<int16_t, RowBlocks::kCacheLine>> codes;
   std::vector<double> numbers;  // in their place, if the rows have floats
   float scale = 0;
   float term = 0;  // its own part of an estimate
@@ -71,6 +72,7 @@ class VectorCodes {
   }
 
   void Prefetch(VectorId id) const { rows_.Prefetch(id); }
+  void PrefetchBeginning(VectorId id) const { __builtin_prefetch(rows_[id], 0, 2); }
   size_t row_bytes() const { return rows_.row_bytes(); }
   size_t estimate_ns() const { return 30 + row_bytes() / 10; }
   bool Shrink() { return rows_.Shrink(); }

@@ -202,6 +202,23 @@ void VectorGraph::Mend(VectorId id, Budget& budget) {
 
 // ---- walks
 
+// The time goes into fetching rows from memory. So it first finds all new neighbours, and then
+// fetches ahead.
+void GraphWalk::ForEachNewNeighbour(VectorId id, size_t level, const auto& each) {
+  constexpr size_t kRowsAhead = 2;
+  const VectorCodes& codes = graph_.codes_;
+  const size_t first = visited_.size();
+  for (const VectorId other : graph_.RoomOf(id, level)) {
+    if (other == kNoVector) break;
+    if (Visit(other)) codes.PrefetchBeginning(other);
+  }
+  for (size_t i = first, fetched = first; i < visited_.size(); ++i) {
+    for (; fetched < std::min(i + kRowsAhead + 1, visited_.size()); ++fetched)
+      codes.Prefetch(visited_[fetched]);
+    each(visited_[i]);
+  }
+}
+
 GraphWalk::GraphWalk(const VectorGraph& graph, const VectorProbe& probe, size_t width, size_t level)
     : graph_(graph), probe_(probe), width_(width), level_(level), start_(graph.entry_) {
   if (!graph.spare_bits_.empty()) {
@@ -214,23 +231,29 @@ GraphWalk::GraphWalk(const VectorGraph& graph, const VectorProbe& probe, size_t 
   visited_.reserve(kUsualVisits);
   frontier_.reserve(kUsualVisits / 4);
   results_.reserve(std::min(width + 1, kUsualVisits));
+  bits_.resize(std::max(bits_.size(), graph.states_.size() / 64 + 1));
+  Visit(start_);
   float least = graph.codes_.Estimate(probe, start_);
   for (size_t above = graph.LevelOf(start_); above > level;) {
     const VectorId before = start_;
-    const std::span<const VectorId> links = graph.LinksOf(start_, above);
-    for (size_t i = 0; i < links.size(); ++i) {
-      if (i + 1 < links.size()) graph.codes_.Prefetch(links[i + 1]);
-      const float estimate = graph.codes_.Estimate(probe, links[i]);
-      if (estimate < least) std::tie(least, start_) = std::pair(estimate, links[i]);
-    }
+    ForEachNewNeighbour(start_, above, [&](VectorId other) {
+      const float estimate = graph.codes_.Estimate(probe, other);
+      if (estimate < least) std::tie(least, start_) = std::pair(estimate, other);
+    });
     if (start_ == before) --above;
   }
+  ForgetVisits();
+}
+
+void GraphWalk::ForgetVisits() {
+  for (const VectorId id : visited_) bits_[id / 64] = 0;
+  visited_.clear();
 }
 
 GraphWalk::~GraphWalk() {
   constexpr size_t kMostSpare = 4;
   if (graph_.spare_bits_.size() == kMostSpare) return;
-  for (const VectorId id : visited_) bits_[id / 64] = 0;
+  ForgetVisits();
   graph_.spare_bits_.push_back(std::move(bits_));
 }
 
@@ -258,11 +281,7 @@ void GraphWalk::Consider(VectorId id, const Filter& filter) {
   results_.pop_back();
 }
 
-// The time goes into fetching rows from memory. So it first finds all new neighbours, and then
-// fetches ahead.
 bool GraphWalk::Step(const Filter& filter, Budget& budget) {
-  constexpr size_t kRowsAhead = 2;
-  const VectorCodes& codes = graph_.codes_;
   bits_.resize(std::max(bits_.size(), graph_.states_.size() / 64 + 1));
   if (start_ != kNoVector && Visit(start_)) Consider(start_, filter);
   while (!frontier_.empty() &&
@@ -272,15 +291,8 @@ bool GraphWalk::Step(const Filter& filter, Budget& budget) {
     const VectorId nearest = frontier_.back().id;
     frontier_.pop_back();
     const size_t first = visited_.size();
-    for (const VectorId other : graph_.RoomOf(nearest, level_)) {
-      if (other == kNoVector) break;
-      if (Visit(other) && visited_.size() <= first + kRowsAhead) codes.Prefetch(other);
-    }
-    for (size_t i = first; i < visited_.size(); ++i) {
-      if (i + kRowsAhead < visited_.size()) codes.Prefetch(visited_[i + kRowsAhead]);
-      Consider(visited_[i], filter);
-    }
-    budget.Spend(100 + (visited_.size() - first) * codes.estimate_ns());
+    ForEachNewNeighbour(nearest, level_, [&](VectorId other) { Consider(other, filter); });
+    budget.Spend(100 + (visited_.size() - first) * graph_.codes_.estimate_ns());
   }
   return true;
 }

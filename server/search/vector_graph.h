@@ -113,6 +113,8 @@ class GraphWalk {
 
  private:
   bool Visit(VectorId id);
+  void ForgetVisits();
+  void ForEachNewNeighbour(VectorId id, size_t level, const auto& each);
   void Consider(VectorId id, const Filter& filter);
 
   const VectorGraph& graph_;

@@ -11,8 +11,8 @@ constexpr std::string_view kReplication =
 
 constexpr std::string_view kArrays = "use a list, or a hash whose fields are the indexes";
 constexpr std::string_view kModules =
-    "JSON and Bloom filters are built in, and no other module can be loaded";
-constexpr std::string_view kVectorSets = "use a database for vector search";
+    "JSON, Bloom filters and search are built in, and no other module can be loaded";
+constexpr std::string_view kVectorSets = "use an index with a VECTOR field";
 constexpr std::string_view kOwnersOfSlots = "which node owns which slot follows from the members";
 
 constexpr bool kLater = true;
@@ -103,9 +103,12 @@ std::string_view MissingModuleOf(std::string_view name) {
       {"cf.", "cuckoo filters"},
       {"cms.", "count-min sketches"},
       {"ft.config", "FT.CONFIG; use CONFIG GET search-*"},
+      {"ft.del", "FT.DEL; use DEL"},
       {"ft.dict", "dictionaries for spelling"},
       {"ft.drop", "FT.DROP; use FT.DROPINDEX"},
+      {"ft.get", "FT.GET; use HGETALL"},
       {"ft.hybrid", "hybrid queries; use KNN with a filter"},
+      {"ft.mget", "FT.MGET; use HGETALL"},
       {"ft.profile", "profiles of queries"},
       {"ft.spellcheck", "spelling"},
       {"ft.sug", "suggestions"},

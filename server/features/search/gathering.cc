@@ -6,6 +6,7 @@
 #include "server/peers/node_driver.h"
 #include "server/search/argument_reader.h"
 #include "server/search/search_limits.h"
+#include "storage/mutation.h"
 
 namespace cartwheel::server {
 namespace {
@@ -58,7 +59,8 @@ void Gathering::BeginAgainIfOutdated() {
   if (named == nullptr) {
     error_ = Cited(index_) + ": no such index";
   } else if (named->version != version_ || failed_commits_ != parts_.indexer.failed_commits() ||
-             (!has_all_shares && tagging_epoch_ != parts_.member.tagging().epoch)) {
+             (!has_all_shares && tagging_epoch_ != parts_.member.tagging().epoch &&
+              !IsPlanted(Mutation::kSearchesWhileKeysMove))) {
     Begin(*named, SplitWords(words_));
   }
 }
@@ -161,6 +163,12 @@ void Gathering::Take(uint64_t share, ShareAnswer answer) {
   if (answer.kind == TellShare::Kind::kRefused) return void(last_refusal_ = std::move(answer.why));
   total_ += answer.result.total;
   unfit_ += answer.result.unfit;
+  if (answer.served.all() && answer.result.is_in_order &&
+      options_.setting.kind == SearchKind::kSearch && request_->steps.size() == 1) {
+    aggregation_.emplace(std::span<const SearchStep>(), 0, Aggregation::Role::kGateway);
+    aggregation_->rows() = std::move(answer.result.rows);
+    return;
+  }
   aggregation_->Count(0, answer.result.skipped);
   unmerged_.push_back(std::move(answer.result.rows));
 }

@@ -21,7 +21,7 @@ TEST(Assessment, CommandsOfModulesAndMissingTypesAreObstacles) {
   EXPECT_THAT(Assessed("module:name=timeseries,ver=1\r\ncmdstat_TS.ADD:calls=3,usec=1\r\n"
                        "cmdstat_vadd:calls=1,usec=1\r\n"),
               AllOf(StartsWith("NO"), HasSubstr("ts.add (3 calls) does not exist here."),
-                    HasSubstr("use a database for vector search"), HasSubstr("module timeseries")));
+                    HasSubstr("use an index with a VECTOR field"), HasSubstr("module timeseries")));
 }
 
 TEST(Assessment, CommandsOfOperatorsAndRefusedOnesAreNone) {
