@@ -62,7 +62,8 @@ Cluster::Cluster(const ClusterSetup& setup)
                                                         .config = setup.config,
                                                         .seed = random_.Next(),
                                                         .skew_us = setup.skews_us[host],
-                                                        .checks_feed = setup.checks_feed}));
+                                                        .checks_feed = setup.checks_feed,
+                                                        .search_slices = setup.search_slices}));
   }
   started_us_.resize(setup.nodes);
   turn_scheduled_.resize(setup.nodes);

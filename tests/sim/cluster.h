@@ -36,7 +36,8 @@ struct ClusterSetup {
   bool replays = false;         // messages between nodes come twice, late and out of order
   bool tells_messages = false;  // for the story; slow
   bool checks_feed = false;     // slow too
-  bool upgrades = false;        // each node's first process speaks only the previous protocol
+  NodeOptions::SearchSlices search_slices;
+  bool upgrades = false;  // each node's first process speaks only the previous protocol
 };
 
 class Cluster {

@@ -18,6 +18,7 @@
 //   simulate --exact ...             plain reads and writes, exact or counted (exact_world.h)
 //   simulate --pipelines ...         pipelines and blocks over teams (pipeline_world.h)
 //   simulate --restore ...           a restore under faults (restore_world.h)
+//   simulate --search ...            searches beside writes, faults and moves (search_world.h)
 //   simulate --upgrade ...           the first world or --order, beside the previous protocol
 //   simulate --md5 ...               any of these on a ring of MD5
 //   simulate --seed S [--messages] [--key KEY] ...
@@ -52,6 +53,7 @@
 #include "tests/sim/pipeline_world.h"
 #include "tests/sim/region_world.h"
 #include "tests/sim/restore_world.h"
+#include "tests/sim/search_world.h"
 #include "tests/sim/world.h"
 
 namespace cartwheel::sim {
@@ -169,7 +171,7 @@ bool Parse(const std::vector<std::string>& words, Plan& plan) {
       {"--order", RunOrderWorld},      {"--spanning", RunSpanningWorld},
       {"--tags", RunTagWorld},         {"--absence", RunAbsenceWorld},
       {"--exact", RunExactWorld},      {"--pipelines", RunPipelineWorld},
-      {"--restore", RunRestoreWorld}};
+      {"--restore", RunRestoreWorld},  {"--search", RunSearchWorld}};
   for (size_t i = 0; i < words.size(); ++i) {
     if (!numbers.contains(words[i])) plan.flags += " " + words[i];
     if (words[i] == "--memory") {
@@ -219,7 +221,7 @@ int Main(const std::vector<std::string>& words) {
                  "[--memory] [--no-faults] [--feed] [--upgrade] [--moves | --small-moves | --birth "
                  "| --items | "
                  "--pages | --locks | --model | --regions | --log | --order | --spanning | "
-                 "--tags | --absence | --exact | --pipelines | --restore] [--md5] "
+                 "--tags | --absence | --exact | --pipelines | --restore | --search] [--md5] "
                  "[--until-broken] | --seed S [--messages] [--key KEY] ... | --list-mutations\n";
     return 2;
   }

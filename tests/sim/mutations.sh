@@ -63,6 +63,7 @@ look_in_seeds() {  # a mutation, and the options
     *-past-horizon | removes-expired-unheard | knows-no-rivals) runs=('--absence --seeds 300') ;;
     answers-dirty-reads | freezes-unsettled) runs=('--spanning --nodes 5 --seeds 200') ;;
     switches-without-job | erases-parcels-in-use) runs=('--restore --nodes 3 --seeds 300') ;;
+    searches-*) runs=('--search --nodes 5 --seeds 300' '--search --nodes 3 --seeds 300') ;;
     ends-job-before-sweep) runs=('--restore --nodes 1 --seeds 1000' '--restore --nodes 3 --seeds 500') ;;
     applies-any-effect) runs=('--nodes 3 --seeds 250') ;;
     keeps-repairs-secret) runs=('--feed --nodes 5 --seeds 100') ;;

@@ -7,6 +7,7 @@
 #include "cluster/wire/message_codec.h"
 #include "server/calls/cluster_calls.h"
 #include "server/features/build_features.h"
+#include "server/features/search/search.h"
 #include "server/peers/membership_driver.h"
 #include "server/peers/node_driver.h"
 #include "storage/check.h"
@@ -90,6 +91,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
                                 .identity = cluster::DeriveIdentity("the cluster's secret")};
   server_ = std::make_unique<server::Server>(std::move(options), *std::move(store),
                                              server::BuildFeatures, machine_.clock().At(now_us));
+  SetSearchSlices(options_.search_slices);
   if (options_.checks_feed)
     feed_checker_.emplace(server_->parts().replica, machine_.clock().At(now_us).unix_ms());
   return std::nullopt;
@@ -324,6 +326,10 @@ bool Node::Has(const std::string& key, cluster::Dot dot, bool may_be_forgotten) 
       !store.vnodes().HasReceived(cluster::PartitionOfKey(key), dot))
     return false;
   return may_be_forgotten || (container && container->context.Covers(dot));
+}
+
+void Node::SetSearchSlices(NodeOptions::SearchSlices slices) {
+  if (server_ != nullptr) server_->parts().search.SetSlices(slices.slice_ns, slices.pause_us);
 }
 
 }  // namespace cartwheel::sim

@@ -31,6 +31,11 @@ struct NodeOptions {
   uint64_t seed = 0;
   int64_t skew_us = 0;
   bool checks_feed = false;
+  struct SearchSlices {
+    int64_t slice_ns = 1'000'000;
+    int64_t pause_us = 0;
+  };
+  SearchSlices search_slices{};
 };
 
 constexpr cluster::NodeId NodeIdOf(Host host) {
@@ -127,6 +132,7 @@ class Node {
   bool HasUnappliedEntries() const {
     return server_->parts().member.node().teams().WithUnappliedWrites().any();
   }
+  void SetSearchSlices(NodeOptions::SearchSlices slices);  // until its next start
   cluster::Replica& store() { return server_->parts().replica; }
   const cluster::Ring& ring() const { return server_->parts().member.node().ring(); }
   // nullptr: its members are fixed, or it is not one any more.

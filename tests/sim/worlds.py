@@ -21,6 +21,7 @@ WORLDS = [
     "--exact", "--exact --nodes 3", "--exact --nodes 7", "--exact --moves", "--upgrade", "--upgrade --order",
     "--pipelines", "--pipelines --nodes 3", "--pipelines --nodes 7", "--pipelines --moves",
     "--restore", "--restore --nodes 1", "--restore --nodes 3",
+    "--search", "--search --nodes 1", "--search --nodes 3",
 ]
 TURN_SECONDS = 3
 
