@@ -349,5 +349,8 @@ LEFT_OUT = {
     "it is for debugging": ["PFDEBUG", "DYN.KEYINFO", "BF.DEBUG", "JSON.DEBUG DEPTH", "JSON.DEBUG FIELDS",
                             "JSON.DEBUG MEMORY"],
     "it needs another maxmemory-policy": ["OBJECT FREQ"],
+    "no peer here has search, so it has a benchmark of its own": [f"FT.{name}" for name in """
+        _ALIASADDIFNX _ALIASDELIFX _ALTERIFNX _CREATEIFNX _DROPINDEXIFX _LIST AGGREGATE ALIASADD ALIASDEL ALIASLIST
+        ALIASUPDATE ALTER CREATE CURSOR DROPINDEX EXPLAIN EXPLAINCLI INFO SEARCH""".split()],
     "no peer has anything like it": ["DYN.DEL", "DYN.EXTEND"],
 }

@@ -29,4 +29,6 @@ foreach(source ${sources})
   target_link_libraries(${name} PRIVATE server doubles)
   add_dependencies(fuzzers ${name})
 endforeach()
-target_link_libraries(fuzz_payload PRIVATE GTest::gtest)  # for ServerTester
+foreach(name fuzz_payload fuzz_search_query fuzz_search_options)
+  target_link_libraries(${name} PRIVATE GTest::gtest)  # for ServerTester
+endforeach()
