@@ -163,9 +163,9 @@ _OWN_CLUSTER = (
 
 
 def _only_one_has(name):
-    """DYN.*, JSON.*, BF.*, SENTINEL and some of CLUSTER are commands that the reference lacks."""
+    """DYN.*, JSON.*, BF.*, FT.*, SENTINEL and some of CLUSTER are commands that the reference lacks."""
     return bool({name, name.split()[0]} &
-                (SUPPORT.missing | SUPPORT.later)) or name.startswith(("DYN.", "JSON.", "BF.", "SENTINEL", *_OWN_CLUSTER))
+                (SUPPORT.missing | SUPPORT.later)) or name.startswith(("DYN.", "JSON.", "BF.", "FT.", "SENTINEL", *_OWN_CLUSTER))
 
 
 def command_info(a, b, _):

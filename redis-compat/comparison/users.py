@@ -18,7 +18,7 @@ _WRONG = [b"+nonsense", b"+@nonsense", b"%X~a", b"+config|nonsense", b"-select|0
           b"(+get", b"~a b", b"what", b"(on)"]
 _CATEGORIES = b"""all all keyspace read write set sortedset list hash string bitmap hyperloglog geo stream pubsub
     admin fast slow blocking dangerous connection transaction scripting""".split()
-_CATEGORIES_OF_MODULES = [(b"$", b"json"), (b"$", b"bloom")]  # the reference lacks them
+_CATEGORIES_OF_MODULES = [(b"$", b"json"), (b"$", b"bloom"), (b"$", b"search")]  # the reference lacks them
 _SCRIPT = b"return redis.pcall(unpack(ARGV))"
 _ON_DATA = [line.split() for line in (b"GET a", b"SET a 1", b"SET b 2 GET", b"MGET a b", b"COPY a b REPLACE",
                                       b"DEL a z", b"STRLEN b", b"PUBLISH news x", b"SORT l GET a*", b"SORT l BY *")]

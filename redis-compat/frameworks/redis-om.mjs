@@ -1,5 +1,5 @@
-// JSON documents and Bloom filters with node-redis, and the entities of Redis OM. In a cluster the reader is
-// connected to another node.
+// JSON documents and Bloom filters with node-redis, and the entities and searches of Redis OM. In a cluster the
+// reader is connected to another node.
 
 import { createClient } from 'redis';
 import { EntityId, Repository, Schema } from 'redis-om';
@@ -45,6 +45,43 @@ await step('redis-om/save-and-fetch', async () => {
   await saving.remove(saved[EntityId]);
   equal(Object.keys(await fetching.fetch(saved[EntityId])), []);
 });
+
+for (const dataStructure of ['JSON', 'HASH']) {
+  await step(`redis-om/search-${dataStructure.toLowerCase()}`, async () => {
+    const schema = new Schema(`shop-${dataStructure}`, {
+      name: { type: 'string' },
+      about: { type: 'text', sortable: true },
+      sells: { type: 'string[]' },
+      rating: { type: 'number', sortable: true },
+      open: { type: 'boolean' },
+      since: { type: 'date' },
+      place: { type: 'point' },
+    }, { dataStructure });
+    const [saving, searching] = [writer, reader].map((client) => new Repository(schema, client));
+    await saving.createIndex();
+    await searching.createIndex();
+    for (const [name, about, sells, rating, longitude] of [
+      ['Café A-1', 'fresh roasted coffee', ['coffee', 'cake'], 4.5, 13.4],
+      ['Bäckerei', 'bread, and coffee that is fresh', ['bread', 'cake'], 3, 13.41],
+      ['Kiosk', 'papers', ['news'], 1, 2.35],
+    ])
+      await saving.save({ name, about, sells, rating, open: rating > 2, since: new Date(rating * 1e11), place: { longitude, latitude: 52.5 } });
+    const names = async (narrow) => (await narrow(searching.search()).sortDescending('rating').return.all()).map((shop) => shop.name);
+    equal(await names((all) => all), ['Café A-1', 'Bäckerei', 'Kiosk']);
+    equal(await names((all) => all.where('name').equals('café a-1')), ['Café A-1']);
+    equal(await names((all) => all.where('sells').contains('cake').and('rating').not.between(4, 5)), ['Bäckerei']);
+    equal(await names((all) => all.where('open').false().or('since').after(new Date(4e11))), ['Café A-1', 'Kiosk']);
+    equal(await names((all) => all.where('about').matches('Roasted')), ['Café A-1']);
+    equal(await names((all) => all.where('about').matchesExactly('roasted coffee')), ['Café A-1']);
+    equal(await names((all) => all.where('about').matches('bred', { fuzzyMatching: true })), ['Bäckerei']);
+    equal(await names((all) => all.where('place').inRadius((circle) => circle.origin(13.4, 52.5).radius(5).kilometers)), ['Café A-1', 'Bäckerei']);
+    equal((await searching.search().sortAscending('about').return.page(1, 1)).map((shop) => shop.name), ['Café A-1']);
+    await saving.remove(await searching.search().return.minId('rating'));
+    equal(await searching.search().return.count(), 2);
+    await saving.dropIndex();
+    await searching.dropIndex();
+  });
+}
 
 await Promise.all([reader.close(), writer.close()]);
 done();

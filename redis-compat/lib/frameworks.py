@@ -27,6 +27,8 @@ APPLICATIONS: list[tuple[str, ...]] = [
     ("symfony-messenger", "symfony-messenger.php"),
     ("node-redis-cache", "node-redis-cache.mjs"),
     ("redis-om", "redis-om.mjs"),
+    ("langchain", "langchain.mjs"),
+    ("langgraph", "langgraph.mjs"),
     ("bee-queue", "bee-queue.mjs"),
     ("bottleneck", "bottleneck.mjs"),
     ("symfony-locks-and-tags", "symfony-locks-and-tags.php"),
