@@ -132,7 +132,7 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
     io_threads.Moves operating.Copies operating.AddressSpace operating.AsStandalone operating.HotKeys
     operating.Closed operating.Agreement
     regions.Members regions.Clients census.Cases cost.Log local_nodes.Machines backup.Alone backup.Cluster
-    backup.Bucket json.Documents)
+    backup.Bucket json.Documents search.Indexes)
   string(REPLACE . "_test.py;" arguments ${suite})
   add_test(NAME process.${suite} COMMAND /usr/bin/python3 -B ${arguments}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/process)
@@ -157,6 +157,11 @@ set_tests_properties(${threaded_tests} process.io_threads.Connections PROPERTIES
 add_executable(bench_load EXCLUDE_FROM_ALL bench/load.cc)
 target_compile_options(bench_load PRIVATE -O2)
 target_link_libraries(bench_load PRIVATE ${HIREDIS_LIBRARY})
+
+# hnswlib is the peer, so it gets all that this processor has.
+add_executable(bench_vectors EXCLUDE_FROM_ALL bench/vectors.cc)
+target_compile_options(bench_vectors PRIVATE -O3 -march=native -ffast-math)
+target_link_libraries(bench_vectors PRIVATE ${HIREDIS_LIBRARY})
 
 add_executable(bench_repair EXCLUDE_FROM_ALL bench/repair.cc bench/tree_cost.cc)
 target_compile_options(bench_repair PRIVATE -O2)
