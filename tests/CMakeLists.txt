@@ -161,6 +161,7 @@ target_link_libraries(bench_load PRIVATE ${HIREDIS_LIBRARY})
 # hnswlib is the peer, so it gets all that this processor has.
 add_executable(bench_vectors EXCLUDE_FROM_ALL bench/vectors.cc)
 target_compile_options(bench_vectors PRIVATE -O3 -march=native -ffast-math)
+target_include_directories(bench_vectors PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(bench_vectors PRIVATE ${HIREDIS_LIBRARY})
 
 add_executable(bench_repair EXCLUDE_FROM_ALL bench/repair.cc bench/tree_cost.cc)

@@ -203,8 +203,8 @@ inline constexpr Command kSearchRows[] = {
      .group = "search",
      .since = "8.0.0",
      .complexity = "O(N), N being the number of documents that may match",
-     .syntax = "index query [NOCONTENT] [VERBATIM] [WITHSCORES] [WITHSORTKEYS] [INKEYS count key "
-               "[key ...]] [INFIELDS count field [field ...]] [RETURN count field [field ...]] "
+     .syntax = "index query [NOCONTENT] [VERBATIM] [WITHSCORES] [WITHSORTKEYS] [INKEYS count name "
+               "[name ...]] [INFIELDS count field [field ...]] [RETURN count field [field ...]] "
                "[SLOP slop] [INORDER] [LANGUAGE language] [SCORER scorer] [SORTBY field [ASC | "
                "DESC]] [LIMIT offset count] [PARAMS count name value [name value ...]] [TIMEOUT "
                "milliseconds] [DIALECT dialect]",

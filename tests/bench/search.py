@@ -113,7 +113,8 @@ def waits(options):
                 began = time.perf_counter()
                 client.get("k")
                 times.append(1e3 * (time.perf_counter() - began))
-        print(f"GET {phase}: p99 {statistics.quantiles(times, n=100)[98]:.2f} ms, longest {max(times):.1f} ms", flush=True)
+        p99 = statistics.quantiles(times, n=100)[98]
+        print(f"GET {phase}: p99 {p99:.2f} ms, longest {max(times):.1f} ms", flush=True)
 
     with node() as (server, client):
         send_all(client, (("HSET", i, "v", vector()) for i in range(options.documents)))

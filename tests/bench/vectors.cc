@@ -13,9 +13,9 @@
 #include <functional>
 #include <hnswlib/hnswlib.h>
 #include <memory>
+#include <numbers>
 #include <numeric>
 #include <print>
-#include <random>
 #include <span>
 #include <string>
 #include <thread>
@@ -23,7 +23,8 @@
 
 #include <hiredis/hiredis.h>
 
-#include "thread_cpu.h"
+#include "tests/bench/thread_cpu.h"
+#include "tests/random.h"
 
 namespace cartwheel {
 namespace {
@@ -66,10 +67,13 @@ Vector UnitOf(Vector vector) {
   return vector;
 }
 
-Vector RandomVector(size_t dimensions, std::mt19937& random) {
-  std::normal_distribution<float> normal;
+Vector RandomVector(size_t dimensions, Random& random) {
+  const auto uniform = [&] { return static_cast<float>(1 + random.Below(1 << 24)) / (1 << 24); };
   Vector vector(dimensions);
-  for (float& number : vector) number = normal(random);
+  for (float& number : vector) {  // Box and Muller
+    number = std::sqrt(-2 * std::log(uniform()));
+    number *= std::cos(2 * std::numbers::pi_v<float> * uniform());
+  }
   return vector;
 }
 
@@ -80,7 +84,7 @@ Vector Times(const std::vector<Vector>& matrix, const Vector& vector) {
 }
 
 // The pixels are bytes, which would flatter codes of one byte. A rotation keeps all distances.
-Data RotatedFashion(const std::filesystem::path& directory, std::mt19937& random) {
+Data RotatedFashion(const std::filesystem::path& directory, Random& random) {
   constexpr size_t kPixels = 784;
   constexpr size_t kHeadBytes = 16;
   std::vector<Vector> rotation;
@@ -106,7 +110,7 @@ Data RotatedFashion(const std::filesystem::path& directory, std::mt19937& random
 }
 
 // Like embeddings, they vary along far fewer directions than they have dimensions.
-Data Clustered(std::mt19937& random) {
+Data Clustered(Random& random) {
   constexpr size_t kDimensions = 768;
   constexpr size_t kDirections = 64;
   std::vector<Vector> centers(100);
@@ -117,7 +121,8 @@ Data Clustered(std::mt19937& random) {
     std::vector<Vector> vectors(count);
     for (Vector& vector : vectors) {
       Vector place = RandomVector(kDirections, random);
-      std::ranges::transform(place, centers[random() % centers.size()], place.begin(), std::plus());
+      std::ranges::transform(place, centers[random.Below(centers.size())], place.begin(),
+                             std::plus());
       vector = Times(spread, place);
       const Vector noise = RandomVector(kDimensions, random);
       for (size_t i = 0; i < kDimensions; ++i) vector[i] += 0.3F * noise[i];
@@ -343,11 +348,11 @@ void Run(std::span<char*> arguments) {
   if (arguments.size() != 5) Fail("usage: bench_vectors PORT PID fashion|clustered DIRECTORY");
   const std::string name = arguments[3];
   const std::filesystem::path directory = arguments[4];
-  std::mt19937 random(1);  // NOLINT(bugprone-random-generator-seed): each run has the same vectors
+  Random random(1);
   const Data data = name == "fashion" ? RotatedFashion(directory, random) : Clustered(random);
   Server server(data, std::stoi(arguments[1]), std::stoi(arguments[2]));
   server.Load();
-  Library library(data, directory / (name + ".hnswlib"));
+  Library library(data, directory / std::format("{} {}.hnswlib", name, data.vectors.back()[0]));
   while (server.Figure("unlinked") > 0) std::this_thread::sleep_for(std::chrono::seconds(1));
   const double built_s = static_cast<double>(server.CpuNs()) / 1e9;
   for (const size_t percent : {100, 20, 1}) Compare(name, percent, library, server);

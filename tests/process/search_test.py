@@ -91,7 +91,8 @@ class Indexes(unittest.TestCase):
         source("DEL", RedisWithSearch.KEY_OF_ALIAS)
         searcher("FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC")
         node("DYN.IMPORT", "CUTOVER")
-        self.assertEqual((nearest(node), nearest(node, "later"), definition(node)), (FOUND, FOUND, definition(searcher)))
+        self.assertEqual((nearest(node), nearest(node, "later")), (FOUND, FOUND))
+        self.assertEqual(definition(node), definition(searcher))
 
 
 if __name__ == "__main__":

@@ -30,16 +30,17 @@ TEST(Info, DefaultHasRedisSectionsInOrder) {
   ServerTester redis;
   const auto expected =
       ElementsAre("Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU",
-                  "Modules", "Errorstats", "Cluster", "Keyspace", "Storage", "Dynamo");
+                  "Modules", "Errorstats", "Cluster", "Keyspace", "Storage", "Dynamo", "Search");
   EXPECT_THAT(Titles(InfoOf(redis)), expected);
   EXPECT_THAT(Titles(InfoOf(redis, "default")), expected);
 }
 
 TEST(Info, EverythingAddsStatisticsOfCommands) {
   ServerTester redis;
-  const auto expected = ElementsAre("Server", "Clients", "Memory", "Persistence", "Stats",
-                                    "Replication", "CPU", "Modules", "Commandstats", "Errorstats",
-                                    "Latencystats", "Cluster", "Keyspace", "Storage", "Dynamo");
+  const auto expected =
+      ElementsAre("Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU",
+                  "Modules", "Commandstats", "Errorstats", "Latencystats", "Cluster", "Keyspace",
+                  "Storage", "Dynamo", "Search");
   EXPECT_THAT(Titles(InfoOf(redis, "everything")), expected);
   EXPECT_THAT(Titles(InfoOf(redis, "ALL foo")), expected);
 }
@@ -51,7 +52,7 @@ TEST(Info, SectionsComeInOrderOnce) {
   EXPECT_EQ(InfoOf(redis, "foo"), "");
   EXPECT_THAT(InfoOf(redis, "cluster modules"),
               testing::MatchesRegex(
-                  "# Modules\r\n(module:[^\r]*\r\n){2}\r\n# Cluster\r\ncluster_enabled:0\r\n"));
+                  "# Modules\r\n(module:[^\r]*\r\n){3}\r\n# Cluster\r\ncluster_enabled:0\r\n"));
 }
 
 TEST(Info, IsAVerbatimStringInResp3) {
