@@ -43,7 +43,7 @@ class AggregateOptions {
     if (in_.Take("ADDSCORES")) {
       adds_scores_ = true;
     } else if (in_.Take("WITHCURSOR")) {
-      request_.cursor.emplace();
+      request_.cursor = SearchRequest::Cursor();
     } else if (request_.cursor && in_.Take("COUNT")) {
       request_.cursor->count = in_.Integer("COUNT", 1);
     } else if (request_.cursor && in_.Take("MAXIDLE")) {

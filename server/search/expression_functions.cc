@@ -87,7 +87,9 @@ Evaluated Format(const Operands& operands) {
   std::string text;
   size_t next = 1;
   for (size_t i = 0; i < format.size(); ++i) {
-    if (format[i] != '%' || format[++i] == '%') {
+    const bool is_plain = format[i] != '%';
+    i += is_plain ? 0 : 1;
+    if (is_plain || format[i] == '%') {
       text += format[i];
     } else if (format[i] != 's' || next == operands.size()) {
       return Expects("only %% and %s, and an argument for each %s");
@@ -126,7 +128,7 @@ Evaluated ToNumber(const Operands& operands) {
 std::optional<std::tm> DateOf(const SearchValue& value) {
   constexpr double kYear10000 = 253'402'300'800;
   const double seconds = value.AsNumber().value_or(-1);
-  if (!(seconds >= 0 && seconds < kYear10000)) return std::nullopt;
+  if (std::isnan(seconds) || seconds < 0 || seconds >= kYear10000) return std::nullopt;
   const auto whole = static_cast<time_t>(seconds);
   std::tm date{};
   gmtime_r(&whole, &date);

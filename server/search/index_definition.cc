@@ -1,6 +1,7 @@
 #include "server/search/index_definition.h"
 
 #include <algorithm>
+#include <cmath>
 #include <span>
 #include <utility>
 
@@ -70,7 +71,8 @@ bool TakeFieldOption(ArgumentReader& in, IndexField& field) {
   };
   if (field.type == kText && in.Take("WEIGHT")) {
     field.weight = in.Number("WEIGHT");
-    if (!(field.weight >= 0 && field.weight <= 1e9)) in.Fail("WEIGHT must be from 0 to 1e9");
+    if (std::isnan(field.weight) || field.weight < 0 || field.weight > 1e9)
+      in.Fail("WEIGHT must be from 0 to 1e9");
   } else if (field.type == kText && in.Take("PHONETIC")) {
     in.FailAsMissing("PHONETIC matching");
   } else if (field.type == kTag && in.Take("SEPARATOR")) {

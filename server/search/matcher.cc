@@ -21,8 +21,11 @@ constexpr size_t kFewTerms = 4;
 // `part` is a subsequence of `all`.
 void RemovePart(Matcher::Documents& all, const Matcher::Documents& part) {
   auto next = part.begin();
-  std::erase_if(
-      all, [&](DocumentId each) { return next != part.end() && *next == each && (++next, true); });
+  std::erase_if(all, [&](DocumentId each) {
+    const bool is_of_part = next != part.end() && *next == each;
+    next += is_of_part ? 1 : 0;
+    return is_of_part;
+  });
 }
 
 // No look at a document depends on an earlier one, so their waits for memory overlap.
@@ -215,7 +218,8 @@ bool Matcher::AppendCandidates(const Node& node, DocumentRange range, Documents&
 // A range of numbers lists its documents in no order, so each look at one waits for memory.
 const Matcher::Node& Matcher::DriverOf(const Node& node) const {
   constexpr size_t kCostOfRange = 6;
-  if (node.query->kind != NodeKind::kAnd) return node;
+  if (node.query->kind != NodeKind::kAnd)
+    return node;  // NOLINT(bugprone-return-const-ref-from-parameter): all nodes are members
   return DriverOf(*std::ranges::min_element(node.children, {}, [this](const Node& child) {
     return std::pair(!ListsQuickly(child),
                      child.estimate * (child.query->kind == NodeKind::kNumbers ? kCostOfRange : 1));

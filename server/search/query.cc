@@ -78,8 +78,8 @@ class QueryDescription {
     for (const std::string& name : node.names) {
       const std::string term = name.substr(node.is_text ? 1 : SpaceOfTags(0).size());
       const bool is_expanded = node.is_text && &name != node.names.data();
-      Line(inner, fields + (name.starts_with(kSpaceOfStems) ? "+" : "") + term +
-                      (is_expanded ? "(expanded)" : ""));
+      Line(inner, fmt::format("{}{}{}{}", fields, name.starts_with(kSpaceOfStems) ? "+" : "", term,
+                              (is_expanded ? "(expanded)" : "")));
     }
     if (node.pattern) {
       constexpr std::string_view kNames[] = {"PREFIX", "SUFFIX", "INFIX", "WILDCARD", "FUZZY"};

@@ -28,13 +28,14 @@ static_assert(std::ranges::is_sorted(kStopWords));
 // Removes the first character of a text that is not empty. A byte that begins none is returned as
 // a number below 0.
 int32_t TakeCharacter(std::string_view& text) {
-  int32_t character = text[0];
+  const int32_t byte = static_cast<uint8_t>(text[0]);
+  int32_t character = byte;
   utf8proc_ssize_t bytes = 1;
-  if (character < 0) {
+  if (byte >= 0x80) {
     bytes = utf8proc_iterate(reinterpret_cast<const uint8_t*>(text.data()), std::ssize(text),
                              &character);
   }
-  if (bytes <= 0) character = text[0];
+  if (bytes <= 0) character = byte - 0x100;
   text.remove_prefix(static_cast<size_t>(std::max<utf8proc_ssize_t>(bytes, 1)));
   return character;
 }

@@ -26,7 +26,7 @@ Gathering::Gathering(const SearchParts& parts, const NamedIndex& named, Args wor
   Begin(named, words);
 }
 
-Gathering::~Gathering() {
+Gathering::~Gathering() {  // NOLINT(bugprone-exception-escape): only if memory runs out
   Cancel();
 }
 

@@ -99,8 +99,12 @@ void SearchCalls::Work(Budget& budget, Now now) {
     Call& call = calls_.front();
     std::optional<std::string> reply =
         replies_.IsAwaited(call.place) ? Step(call, budget, now) : "";
-    if (reply) replies_.Give(call.place, *std::move(reply), now);
-    reply ? calls_.pop_front() : calls_.splice(calls_.end(), calls_, calls_.begin());
+    if (reply) {
+      replies_.Give(call.place, *std::move(reply), now);
+      calls_.pop_front();
+    } else {
+      calls_.splice(calls_.end(), calls_, calls_.begin());
+    }
   }
 }
 
