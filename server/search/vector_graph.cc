@@ -81,13 +81,15 @@ void VectorGraph::Link(VectorId id, Budget& budget) {
   size_t top = 0;
   while (cluster::NextRandom(random_state_) % links_ == 0) ++top;
   if (top > 0) upper_[id].assign(top * links_, kNoVector);
+  std::ranges::fill(RoomOf(id, 0), kNoVector);
   codes_.LoadProbe(id, of_new_);
   // From the bottom up, since a walk must not meet the new vector on its way down.
   for (size_t level = 0; entry_ != kNoVector && level <= std::min(top, LevelOf(entry_)); ++level) {
     GraphWalk walk(*this, of_new_, ef_construction_, level);
     Budget whole(INT64_MAX);
     walk.Step(nullptr, whole);
-    budget.Spend(static_cast<size_t>(INT64_MAX - whole.left_ns()));
+    constexpr size_t kCostOfWideWalk = 2;  // its heaps are large, and its rows in no cache
+    budget.Spend(kCostOfWideWalk * static_cast<size_t>(INT64_MAX - whole.left_ns()));
     SetLinks(id, level, walk.results(), links_, budget);
     for (const VectorId other : LinksOf(id, level)) LinkBack(other, id, level, budget);
   }
@@ -118,7 +120,9 @@ void VectorGraph::Unlink(VectorId id, State state) {
   const State before = std::exchange(states_[id], state);
   linked_ -= before == State::kLinked ? 1 : 0;
   deleted_ -= before == State::kDeleted || before == State::kSwept ? 1 : 0;
-  std::ranges::fill(RoomOf(id, 0), kNoVector);
+  // The room of a new vector is not touched, and so takes no memory, until it is linked.
+  if (before != State::kFree && before != State::kUnlinked)
+    std::ranges::fill(RoomOf(id, 0), kNoVector);
   upper_.erase(id);
   state == State::kUnlinked ? unlinked_.Add(id) : unlinked_.Remove(id);
   if (state == State::kFree) free_.push_back(id);

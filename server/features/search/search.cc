@@ -136,8 +136,14 @@ bool Search::MustWait(const Session& session, const Command& command) const {
 
 // ---- the turn
 
+// The indexes get their slice here, where no reply that is ready waits for it. An index that is
+// behind gets more, since copies from other nodes cannot be made to wait.
 void Search::Tick(Now now) {
-  if (!state_->eraser.is_idle()) state_->eraser.Work(now);
+  SearchState& state = *state_;
+  if (!state.eraser.is_idle()) state.eraser.Work(now);
+  if (!state.indexer.has_work() || now.monotonic_us < next_slice_us_) return;
+  Budget budget(state.indexer.is_behind() ? 2 * state.slice_ns : state.slice_ns / 8);
+  state.InSlice(budget, state.parts.member.ClusterTime(now), [&] { state.indexer.Work(budget); });
 }
 
 void Search::Inspect(Now now) {
@@ -148,8 +154,7 @@ void Search::Inspect(Now now) {
   state.room.Inspect(state.parts.member.ClusterTime(now));
 }
 
-// Each kind of work has its own share of a slice, so none starves. An index that is behind gets
-// more, since copies from other nodes cannot be made to wait.
+// The searches of this node's clients and those of other nodes each get half a slice.
 void Search::BeforeCommit(Now now) {
   SearchState& state = *state_;
   state.spent_by_commands_ns = 0;
@@ -164,8 +169,6 @@ void Search::BeforeCommit(Now now) {
     state.shares.Work(budget, now);
     budget = Budget(half_ns);
     state.calls.Work(budget, now);
-    budget = Budget(state.indexer.is_behind() ? 4 * half_ns : half_ns);
-    if (state.indexer.has_work()) state.indexer.Work(budget);
   });
   next_slice_us_ = pause_us_ == 0 ? 0 : now.monotonic_us + pause_us_;
 }
