@@ -43,7 +43,7 @@ class QueryDescription {
       case kAll: return Line(depth, "<WILDCARD>");
       case kKeys: return Line(depth, fmt::format("IDS {{{} keys}}", node.names.size()));
       case kNumbers:
-        return Line(depth, fmt::format("NUMERIC {{{} <= @{} <= {}}}", node.numbers.least, field,
+        return Line(depth, fmt::format("NUMERIC {{{:f} <= @{} <= {:f}}}", node.numbers.least, field,
                                        node.numbers.most));
       case kPlace:
         return Line(depth,

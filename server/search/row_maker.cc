@@ -98,17 +98,6 @@ SearchRow RowMaker::RowOf(DocumentId document, SearchValue ranked, Budget& budge
   return row;
 }
 
-// As in Redis, the number of a hash is shown as its text unless the field is SORTABLE.
-SearchValue RowMaker::SortKeyOf(DocumentId document, const SearchRow& row) {
-  if (!request_.hit.sort_key) return {};
-  const SearchColumn& column = request_.columns[*request_.hit.sort_key];
-  const IndexDefinition& index = index_.definition();
-  if (column.source != ColumnSource::kSortKey || index.is_json ||
-      index.fields[column.of].is_sortable)
-    return row[*request_.hit.sort_key];
-  return FromRecord(document, index.fields[column.of].path, false);
-}
-
 std::string RowMaker::HitOf(DocumentId document, const SearchRow& row, Budget& budget) {
   const HitFormat& format = request_.hit;
   constexpr size_t kUsualBytes = 200;
@@ -128,7 +117,8 @@ std::string RowMaker::HitOf(DocumentId document, const SearchRow& row, Budget& b
     reply.Double(*row[static_cast<size_t>(column - request_.columns.begin())].number());
   }
   if (has(format.has_payload, "payload")) reply.Null();
-  if (has(format.has_sort_key, "sortkey")) WriteSortKey(SortKeyOf(document, row), reply);
+  if (has(format.has_sort_key, "sortkey"))
+    WriteSortKey(format.sort_key ? row[*format.sort_key] : SearchValue(), reply);
   if (has(format.has_fields, "extra_attributes")) WriteFields(document, row, reply, budget);
   if (has(is_map, "values")) reply.Array(0);
   return bytes;

@@ -23,7 +23,6 @@ class RowMaker {
   bool Open(DocumentId document);
   SearchValue FromRecord(DocumentId document, const FieldPath& path, bool is_numeric);
   SearchValue FromIndex(DocumentId document, FieldId id);
-  SearchValue SortKeyOf(DocumentId document, const SearchRow& row);
   std::string HitOf(DocumentId document, const SearchRow& row, Budget& budget);
   void WriteFields(DocumentId document, const SearchRow& row, resp::ReplyWriter& reply,
                    Budget& budget);
