@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "server/search/distances.h"
+#include "server/search/search_limits.h"
 #include "storage/check.h"
 
 namespace cartwheel::server {
@@ -91,7 +92,8 @@ std::vector<double> NumbersOf(const VectorOptions& options, std::string_view pla
 }
 
 bool IsFiniteVector(const VectorOptions& options, std::string_view plain) {
-  const std::vector<double> zeros(options.dimensions);
+  static const std::vector<double> kZeros(kMostDimensions);
+  const std::span<const double> zeros = std::span(kZeros).first(options.dimensions);
   return std::isfinite(SumsOf(zeros, plain.data(), options.type == VectorType::kFloat64).square);
 }
 

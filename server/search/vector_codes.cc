@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <memory>
 
 #include "server/search/distances.h"
 
@@ -63,9 +64,11 @@ VectorProbe VectorCodes::Encode(std::span<const double> vector, int largest_code
     std::ranges::copy(vector, probe.numbers.begin());
     return probe;
   }
-  std::vector<float> floats(center_.size());
-  NarrowDoubles(vector, floats.data());
-  const Quantized made = Quantize(floats, center_.data(), largest_code, probe.codes.data());
+  const auto floats = std::make_unique_for_overwrite<float[]>(center_.size());
+  NarrowDoubles(vector, floats.get());
+  std::fill(floats.get() + dimensions_, floats.get() + center_.size(), 0.0F);
+  const Quantized made =
+      Quantize({floats.get(), center_.size()}, center_.data(), largest_code, probe.codes.data());
   probe.scale = made.scale;
   probe.term = metric_ == VectorMetric::kInnerProduct ? -made.along_center : made.square;
   probe.error += std::sqrt(made.error_square) * static_cast<float>(1 + kSumError);
