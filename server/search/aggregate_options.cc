@@ -199,6 +199,8 @@ class AggregateOptions {
     if (reducer.kind == Kind::kFirst && in.Take("BY")) {
       reducer.by = ColumnOf(in.Word("BY"), in);
       reducer.is_descending = !in.Take("ASC") && in.Take("DESC");
+    } else if (reducer.kind == Kind::kFirst && !is_grouped_ && order_.size() == 1) {
+      reducer.by = request_.ColumnFor({Source::kArrival});  // no step has ordered the rows
     } else if (reducer.kind == Kind::kSample) {
       reducer.amount = static_cast<double>(in.Integer(function, 0, kLargestSample));
     } else if (reducer.kind == Kind::kQuantile) {

@@ -86,9 +86,9 @@ class Hits {
   bool IsBest(const Hit& hit) const;
   // Whether there are matches beyond those that TakeBest gives.
   bool has_dropped() const { return has_dropped_; }
-  bool IsBefore(const Hit& a, const Hit& b) const;
 
  private:
+  bool IsBefore(const Hit& a, const Hit& b) const;
   const Hit* Best() const;
 
   const SearchIndex* index_;

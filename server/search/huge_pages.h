@@ -14,7 +14,7 @@ namespace cartwheel::server {
 
 class HugePages final : public std::pmr::memory_resource {
  public:
-  static constexpr size_t kPageBytes = 2 << 20;
+  static constexpr size_t kPageBytes = storage::LazyMemory::kPageBytes;
   static constexpr size_t kCacheLine = 64;
 
   // Frees a part. Returns false if there was none. Nothing of it may be used afterwards.

@@ -98,6 +98,21 @@ void IndexContents::SetOthers(DocumentId document, FieldId id, const FieldValues
   sort_key_bytes_ += sizeof(key) + key->size();
 }
 
+double IndexContents::TopFrequencyIn(std::span<const Token> tokens) {
+  float top = 0;
+  float weight = 0;
+  for (const Token token : tokens) {
+    if (KindOfToken(token) == TokenKind::kField)
+      weight = static_cast<float>(definition_.fields[NumberInToken(token)].weight);
+    if (KindOfToken(token) == TokenKind::kWord)
+      top = std::max(top, frequencies_.Reach(NumberInToken(token)) += weight);
+  }
+  for (const Token token : tokens) {
+    if (KindOfToken(token) == TokenKind::kWord) frequencies_[NumberInToken(token)] = 0;
+  }
+  return top;
+}
+
 // Replaces the document's tokens with `new_`. New terms come first, so that none which stays is
 // released.
 void IndexContents::TakeNewText(DocumentId document, IndexTime now, Budget& budget) {
@@ -116,6 +131,7 @@ void IndexContents::TakeNewText(DocumentId document, IndexTime now, Budget& budg
     });
     tokens_ += new_.tokens.size() - text.tokens.size();
     total_length_ += new_.length - text.length;
+    new_.top_frequency = TopFrequencyIn(new_.tokens);
     text = Text(new_);
   }
   new_.tokens.clear();
@@ -144,7 +160,7 @@ size_t IndexContents::unlinked_vectors() const {
 }
 
 IndexContents::Memory IndexContents::memory() const {
-  Memory memory{.terms = dictionary_.memory_bytes(),
+  Memory memory{.terms = dictionary_.memory_bytes() + frequencies_.size() * sizeof(float),
                 .tokens = tokens_ * sizeof(Token),
                 .columns = sort_key_bytes_};
   for (const Field& field : fields_) {
@@ -155,7 +171,7 @@ IndexContents::Memory IndexContents::memory() const {
 }
 
 bool IndexContents::Shrink() {
-  if (dictionary_.Shrink() || texts_.Shrink()) return true;
+  if (dictionary_.Shrink() || texts_.Shrink() || frequencies_.Shrink()) return true;
   if (fields_.empty()) return false;
   Field& last = fields_.back();
   if (!last.sort_keys.Shrink() && (last.vectors == nullptr || !last.vectors->Shrink()))

@@ -26,6 +26,8 @@ class IndexContents {
   std::span<const Token> TokensOf(DocumentId document) const { return texts_.Get(document).tokens; }
   // The number of its words, each with the weight of its field.
   double LengthOf(DocumentId document) const { return texts_.Get(document).length; }
+  // How often it has its most frequent word, counted likewise.
+  double TopFrequencyOf(DocumentId document) const { return texts_.Get(document).top_frequency; }
   double total_length() const { return total_length_; }
   // Each of these is for fields of its type. The last is for those with strings that are SORTABLE.
   const NumberColumn& NumbersOf(FieldId field) const { return *fields_[field].numbers; }
@@ -58,6 +60,7 @@ class IndexContents {
   struct Text {
     std::vector<Token> tokens;
     double length = 0;
+    double top_frequency = 0;
   };
   struct Field {
     std::unique_ptr<NumberColumn> numbers;
@@ -68,6 +71,7 @@ class IndexContents {
   void AddWords(FieldId field, std::string_view text, Language language, IndexTime now);
   void AddTags(FieldId field, std::string_view text, IndexTime now);
   void SetOthers(DocumentId document, FieldId field, const FieldValues& values, Budget& budget);
+  double TopFrequencyIn(std::span<const Token> tokens);
   void TakeNewText(DocumentId document, IndexTime now, Budget& budget);
 
   const IndexDefinition& definition_;
@@ -83,6 +87,7 @@ class IndexContents {
   std::string word_;
   std::string name_;
   std::vector<Token> kept_;
+  PagedArray<float> frequencies_;  // by term; all 0 between two documents
 };
 
 }  // namespace cartwheel::server

@@ -66,6 +66,17 @@ bool HaveWindow(std::span<const std::vector<uint32_t>> lists, uint64_t slop, boo
   }
 }
 
+// Both lists are sorted.
+uint32_t LeastGapBetween(std::span<const uint32_t> one, std::span<const uint32_t> other) {
+  uint32_t least = UINT32_MAX;
+  while (!one.empty() && !other.empty()) {
+    if (other.front() < one.front()) std::swap(one, other);
+    least = std::min(least, other.front() - one.front());
+    one = one.subspan(1);
+  }
+  return least;
+}
+
 }  // namespace
 
 Matcher::Matcher(const SearchIndex& index, const Query& query, DocumentReader& reader)
@@ -432,56 +443,87 @@ bool Matcher::AreNear(const Node& node, DocumentId document, Budget& budget) {
 
 // ---- scores
 
+// Only words have scores. The query `*` counts as a word that each document has once.
 double Matcher::ScoreOf(DocumentId match, Scorer scorer, Budget& budget) {
-  if (scorer == Scorer::kDocument || !has_words_) return index_.ScoreOf(match);
-  const double score = ScoreOf(root_, match, scorer, budget);
-  if (scorer == Scorer::kFrequency) return score;
-  double divisor = scorer == Scorer::kTfIdfByLength ? contents_.LengthOf(match) : 0;
-  if (scorer == Scorer::kTfIdf) {
-    boost::container::flat_map<TermId, double> frequencies;
-    ForEachTerm(contents_.TokensOf(match), [&](TermId term, FieldId field, uint32_t /*position*/) {
-      if (!contents_.dictionary().NameOf(term).starts_with(kSpaceOfWords)) return;
-      budget.Spend(100);
-      divisor = std::max(divisor, frequencies[term] += index_.definition().fields[field].weight);
-    });
-  }
-  return index_.ScoreOf(match) * score / (divisor > 0 ? divisor : 1);
+  using enum Scorer;
+  if (scorer == kPayloads) return 0;
+  if (scorer == kDocument || (!has_words_ && root_.query->kind != NodeKind::kAll))
+    return index_.ScoreOf(match);
+  const double score = has_words_ ? ScoreOf(root_, match, scorer, budget)
+                                  : ScoreOfWord(1, std::nullopt, match, scorer);
+  if (scorer == kFrequency) return score;
+  if (scorer == kBm25) return index_.ScoreOf(match) * score;
+  const double divisor = scorer == kTfIdf           ? contents_.TopFrequencyOf(match)
+                         : scorer == kTfIdfByLength ? contents_.LengthOf(match)
+                                                    : 1;
+  return index_.ScoreOf(match) * score / (divisor > 0 ? divisor : 1) /
+         DistanceOfWords(match, budget);
 }
 
-// Only words have scores. The node's conditions hold, unless it is a list of terms.
+// The node's conditions hold, unless it is a list of terms.
 double Matcher::ScoreOf(const Node& node, DocumentId document, Scorer scorer, Budget& budget) {
   const QueryNode& query = *node.query;
+  const bool takes_largest = scorer == Scorer::kFrequency && query.kind != NodeKind::kAnd;
   double score = 0;
+  const auto add = [&](double part) {
+    score = takes_largest ? std::max(score, part) : score + part;
+  };
   if (query.is_text) {
     boost::container::small_flat_map<TermId, double, kFewTerms> frequencies;
     ForEachHit(node, document, budget, [&](TermId term, FieldId field, uint32_t /*position*/) {
       frequencies[term] += index_.definition().fields[field].weight;
     });
     for (const auto& [term, frequency] : frequencies)
-      score += ScoreOfTerm(term, frequency, document, scorer);
+      add(ScoreOfWord(frequency, contents_.dictionary().DocumentsOf(term).size(), document,
+                      scorer));
   }
   for (const Node& child : node.children) {
     if (query.kind == NodeKind::kAnd ||
         (query.kind != NodeKind::kNot &&
          (child.children.empty() || Holds(child, document, budget))))
-      score += ScoreOf(child, document, scorer, budget);
+      add(ScoreOf(child, document, scorer, budget));
   }
   return query.weight * score;
 }
 
-double Matcher::ScoreOfTerm(TermId term, double frequency, DocumentId document,
+double Matcher::ScoreOfWord(double frequency, std::optional<size_t> documents, DocumentId document,
                             Scorer scorer) const {
-  constexpr double kSaturation = 1.2;      // k1
-  constexpr double kShareOfLength = 0.75;  // b
   if (scorer == Scorer::kFrequency || frequency == 0) return frequency;
   const auto all = static_cast<double>(index_.size());
-  const auto with_term = static_cast<double>(contents_.dictionary().DocumentsOf(term).size());
-  if (scorer != Scorer::kBm25) return frequency * std::logb(1 + (all + 1) / with_term);
-  const double rarity = std::log(1 + (all - with_term + 0.5) / (with_term + 0.5));
-  const double length = contents_.LengthOf(document) * all /
-                        std::max(contents_.total_length(), contents_.LengthOf(document));
-  return rarity * frequency * (kSaturation + 1) /
-         (frequency + kSaturation * (1 - kShareOfLength + kShareOfLength * length));
+  const auto with_word = static_cast<double>(documents.value_or(0));
+  if (scorer == Scorer::kBm25) {
+    constexpr double kSaturation = 1.2;      // k1
+    constexpr double kShareOfLength = 0.75;  // b
+    const double rarity = documents ? std::log(1 + (all - with_word + 0.5) / (with_word + 0.5)) : 1;
+    const double own_length = contents_.LengthOf(document);
+    const double length =
+        own_length == 0 ? 1 : own_length * all / std::max(contents_.total_length(), own_length);
+    return rarity * frequency * (kSaturation + 1) /
+           (frequency + kSaturation * (1 - kShareOfLength + kShareOfLength * length));
+  }
+  const double score = frequency * (documents ? std::logb(1 + (all + 1) / with_word) : 1);
+  if (scorer != Scorer::kBm25WithoutLength) return score;
+  constexpr double kSaturation = 1.2F;  // Redis's last digits are those of a float
+  return score / (frequency + kSaturation * (1 + contents_.total_length() / all) / 2);
+}
+
+// Returns how far the document has the query's words apart: the root of the squares of the least
+// distances between neighbours, rounded down, and at least 1.
+double Matcher::DistanceOfWords(DocumentId document, Budget& budget) {
+  if (root_.query->kind != NodeKind::kAnd && root_.query->kind != NodeKind::kOr) return 1;
+  double squares = 0;
+  Positions before;
+  Positions positions;
+  for (const Node& child : root_.children) {
+    positions.clear();
+    const bool is_optional = child.query->kind == NodeKind::kOptional;
+    AppendPositions(is_optional ? child.children.front() : child, document, positions, budget);
+    if (positions.empty()) continue;
+    std::ranges::sort(positions);
+    if (!before.empty()) squares += std::pow(LeastGapBetween(before, positions), 2);
+    before.swap(positions);
+  }
+  return std::max(std::floor(std::sqrt(squares)), 1.0);
 }
 
 }  // namespace cartwheel::server

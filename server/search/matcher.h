@@ -15,9 +15,15 @@
 
 namespace cartwheel::server {
 
-// BM25 (Robertson and Zaragoza, 2009), TF-IDF in two forms, the words' frequency, the document's
-// score.
-enum class Scorer : uint8_t { kBm25, kTfIdf, kTfIdfByLength, kFrequency, kDocument };
+enum class Scorer : uint8_t {
+  kTfIdf,              // by the frequency of the document's most frequent word
+  kTfIdfByLength,      // by the number of its words
+  kBm25,               // Robertson and Zaragoza, 2009
+  kBm25WithoutLength,  // the older form of Redis, with the rarity of TF-IDF
+  kFrequency,          // of the query's words; of alternatives the largest
+  kDocument,           // the document's own score
+  kPayloads,           // the nearness of two payloads, which is 0 since there are none
+};
 
 class Matcher {
  public:
@@ -34,8 +40,6 @@ class Matcher {
   size_t estimate() const { return root_.estimate; }
   // Whether judging a document may take as long as reading it.
   bool is_slow() const { return is_slow_; }
-  // Whether two matches can have different scores for their words.
-  bool has_words() const { return has_words_; }
   // Returns the candidates among some numbers from `begin` on, each once, and where those end.
   DocumentId FindCandidates(DocumentId begin, Documents& out, Budget& budget);
   // Leaves those of the last candidates that match, in their order. They must be live.
@@ -81,7 +85,10 @@ class Matcher {
   void AppendPositions(const Node& node, DocumentId document, Positions& out, Budget& budget);
   bool AreNear(const Node& node, DocumentId document, Budget& budget);
   double ScoreOf(const Node& node, DocumentId document, Scorer scorer, Budget& budget);
-  double ScoreOfTerm(TermId term, double frequency, DocumentId document, Scorer scorer) const;
+  // `documents` have the word. Without that number, its rarity is 1.
+  double ScoreOfWord(double frequency, std::optional<size_t> documents, DocumentId document,
+                     Scorer scorer) const;
+  double DistanceOfWords(DocumentId document, Budget& budget);
 
   const SearchIndex& index_;
   const IndexContents& contents_ = index_.contents();

@@ -36,16 +36,22 @@ size_t ReducerState::Add(const Reducer& reducer, const SearchRow& row) {
   if (!input.has_value()) return 0;
   if (reducer.kind == ReducerKind::kSample)
     return Keep(reducer, SearchValue::List{RankInSample(by), input});
-  if (reducer.kind <= ReducerKind::kDeviation || reducer.kind == ReducerKind::kQuantile) {
-    const std::optional<double> number = input.AsNumber();
-    if (number && reducer.kind == ReducerKind::kQuantile) return Keep(reducer, *number);
-    if (number) AddNumbers(reducer, 1, *number, 0);
-    return 0;
-  }
-  if (input.list() == nullptr || reducer.kind != ReducerKind::kList) return Keep(reducer, input);
+  const bool is_of_rows = reducer.kind == ReducerKind::kCountDistinct ||
+                          reducer.kind == ReducerKind::kCountDistinctRoughly;
+  if (input.list() == nullptr || is_of_rows) return AddValue(reducer, input);
   size_t bytes = 0;
-  for (const SearchValue& each : *input.list()) bytes += Keep(reducer, each);
+  for (const SearchValue& each : *input.list()) bytes += AddValue(reducer, each);
   return bytes;
+}
+
+// As in Redis, a reducer of numbers passes over any other value.
+size_t ReducerState::AddValue(const Reducer& reducer, const SearchValue& value) {
+  if (reducer.kind > ReducerKind::kDeviation && reducer.kind != ReducerKind::kQuantile)
+    return Keep(reducer, value);
+  const std::optional<double> number = value.AsNumber();
+  if (number && reducer.kind == ReducerKind::kQuantile) return Keep(reducer, *number);
+  if (number) AddNumbers(reducer, 1, *number, 0);
+  return 0;
 }
 
 // The deviation is merged as by Chan, Golub and LeVeque, 1979.

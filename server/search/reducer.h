@@ -58,6 +58,7 @@ class ReducerState {
   SearchValue Result(const Reducer& reducer) const;
 
  private:
+  size_t AddValue(const Reducer& reducer, const SearchValue& value);
   void AddNumbers(const Reducer& reducer, double count, double value, double squares);
   size_t Keep(const Reducer& reducer, SearchValue value);
 

@@ -35,6 +35,9 @@ SearchValue RowMaker::ValueOf(DocumentId document, const SearchColumn& column, B
     case ColumnSource::kStep:
     case ColumnSource::kHit: return {};
     case ColumnSource::kKey: return std::string(index_.KeyOf(document));
+    case ColumnSource::kArrival:
+      return SearchValue::List{static_cast<double>(index_.ChangedAt(document)),
+                               std::string(index_.KeyOf(document))};
     case ColumnSource::kScore: return matcher_.ScoreOf(document, request_.scorer, budget);
     case ColumnSource::kSortKey: return FromIndex(document, static_cast<FieldId>(column.of));
     case ColumnSource::kPath: return FromRecord(document, request_.paths[column.of], false);

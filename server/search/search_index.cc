@@ -178,7 +178,7 @@ void SearchIndex::DoUpkeep(Budget& budget) {
 
 size_t SearchIndex::memory_of_documents() const {
   constexpr size_t kNodeOfSet = 48;
-  constexpr size_t kOfTokens = 32;
+  constexpr size_t kOfTokens = 40;
   return keys_.memory_bytes() +
          size_ * (sizeof(Document) + sizeof(cluster::Partition) + kOfTokens) +
          by_deadline_.size() * kNodeOfSet;

@@ -47,9 +47,10 @@ void SearchParser::TakeParameters() {
 
 void SearchParser::TakeScorer() {
   constexpr std::pair<std::string_view, Scorer> kScorers[] = {
-      {"BM25STD", Scorer::kBm25},     {"BM25", Scorer::kBm25},
       {"TFIDF", Scorer::kTfIdf},      {"TFIDF.DOCNORM", Scorer::kTfIdfByLength},
-      {"DISMAX", Scorer::kFrequency}, {"DOCSCORE", Scorer::kDocument}};
+      {"BM25STD", Scorer::kBm25},     {"BM25", Scorer::kBm25WithoutLength},
+      {"DISMAX", Scorer::kFrequency}, {"DOCSCORE", Scorer::kDocument},
+      {"HAMMING", Scorer::kPayloads}};
   for (const auto& [name, scorer] : kScorers) {
     if (in.Take(name)) return void(request.scorer = scorer);
   }

@@ -76,6 +76,7 @@ void WriteAttribute(const IndexField& field, resp::ReplyWriter& reply) {
     all.Add("distance_metric").Bulk(VectorOptions::kMetricNames[std::to_underlying(vector.metric)]);
     if (vector.has_graph) all.AddCount("M", vector.links);
     if (vector.has_graph) all.AddCount("ef_construction", vector.ef_construction);
+    if (vector.has_graph) all.AddCount("ef_runtime", vector.ef_runtime);
   }
   const bool is_as_written =
       field.sorts_as_written || !field.has_strings() || field.is_case_sensitive;

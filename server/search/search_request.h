@@ -25,6 +25,7 @@ struct SearchColumn {
     kStep,
     kKey,
     kScore,
+    kArrival,  // grows in the order in which the owner has indexed its documents
     kDistance,
     kField,      // of the schema, from the record
     kSortKey,    // the same from the index, if that has it
@@ -89,7 +90,7 @@ struct SearchRequest {
   int dialect = 1;
   std::optional<uint64_t> timeout_ms{};
   Query query{};
-  Scorer scorer = Scorer::kBm25;
+  Scorer scorer = Scorer::kTfIdf;  // as in the Redis of kRedisVersion
   std::vector<FieldPath> paths{};
   std::vector<SearchColumn> columns = {{SearchColumn::Source::kKey}};
   std::optional<Ranking> ranking{};

@@ -71,10 +71,8 @@ OrError<SearchResult> SearchRun::TakeResult() {
   if (hits_ && hits_->memory_bytes() > kMostSearchBytes)
     return std::unexpected(std::string(kTooLargeSearch));
   aggregation_->Count(total_, 0);
-  return SearchResult{.total = aggregation_->total(),
-                      .skipped = skipped_,
-                      .rows = std::move(aggregation_->rows()),
-                      .is_in_order = is_in_order_};
+  return SearchResult{
+      .total = aggregation_->total(), .skipped = skipped_, .rows = std::move(aggregation_->rows())};
 }
 
 // Some more hits are kept than are wanted, since some may turn out worse. If they do not suffice,
@@ -327,9 +325,7 @@ void SearchRun::Load(Budget& budget) {
   budget.Spend(100);
   if (!StillMatches(document, hit->judged_at, budget)) return;
   if (!hit->is_exact || index_.ChangedAt(document) > hit->judged_at) {
-    // A bound that is only likely may have been too high.
-    const Hit before = *std::exchange(hit, HitOf(document, budget));
-    is_in_order_ &= !hits_->IsBefore(*hit, before);
+    hit = HitOf(document, budget);
     if (!hits_->IsBest(*hit)) return hits_->PutBack(*std::move(hit));
   }
   if (++taken_ > skipped_)

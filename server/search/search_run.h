@@ -22,7 +22,6 @@ struct SearchResult {
   uint64_t skipped = 0;  // rows before the first one
   uint64_t unfit = 0;    // for FT.INFO
   RowQueue rows{};
-  bool is_in_order = false;  // no document has changed its rank while the rows were made
 };
 
 class SearchRun {
@@ -92,7 +91,6 @@ class SearchRun {
   uint64_t total_ = 0;
   uint64_t taken_ = 0;  // hits that have become rows, or were skipped
 
-  bool is_in_order_ = true;
   size_t unfetched_ = 0;  // so many of the last hits are not prefetched
 
   DocumentId scanned_until_ = 0;  // or a VectorId

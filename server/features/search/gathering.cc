@@ -163,12 +163,6 @@ void Gathering::Take(uint64_t share, ShareAnswer answer) {
   if (answer.kind == TellShare::Kind::kRefused) return void(last_refusal_ = std::move(answer.why));
   total_ += answer.result.total;
   unfit_ += answer.result.unfit;
-  if (answer.served.all() && answer.result.is_in_order &&
-      options_.setting.kind == SearchKind::kSearch && request_->steps.size() == 1) {
-    aggregation_.emplace(std::span<const SearchStep>(), 0, Aggregation::Role::kGateway);
-    aggregation_->rows() = std::move(answer.result.rows);
-    return;
-  }
   aggregation_->Count(0, answer.result.skipped);
   unmerged_.push_back(std::move(answer.result.rows));
 }

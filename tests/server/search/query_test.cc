@@ -71,6 +71,43 @@ TEST_F(Queries, ScoresAndSortKeysGiveTheOrderAndKeysBreakTies) {
   EXPECT_EQ(Say("FT.SEARCH i bulb RETURN 4 price AS cost absent"), R"([1 "c" ["cost" "3.5"]])");
 }
 
+// The figures are those that Redis 7.4 gives for these documents.
+TEST(Scores, EachScorerHasItsOwnFormula) {
+  SearchTester redis;
+  redis.Say("FT.CREATE i SCHEMA text TEXT");
+  redis.Say("HSET one text 'The quick brown fox jumps over the lazy dog'");
+  redis.Say(
+      "HSET two text 'Quick alice was beginning to get very tired of sitting by her quick sister "
+      "on the bank, and of having nothing to do.'");
+  const auto best = [&](const std::string& query_and_options) {
+    const resp::Reply reply = redis.Ask("FT.SEARCH i " + query_and_options + " WITHSCORES");
+    return std::stod(reply.elements.at(2).text);
+  };
+  EXPECT_EQ(best("quick"), 1);
+  EXPECT_EQ(best("quick SCORER TFIDF.DOCNORM"), 1.0 / 7);
+  EXPECT_EQ(best("quick SCORER BM25"), 0.22471909420069797);
+  EXPECT_NEAR(best("quick SCORER BM25STD"), 0.23, 0.01);
+  EXPECT_EQ(best("quick SCORER DISMAX"), 2);
+  EXPECT_EQ(best("quick SCORER HAMMING"), 0);
+  EXPECT_EQ(best("'brown fox'"), 4);
+  EXPECT_EQ(best("'brown dog'"), 4.0 / 5) << "its words are five apart";
+  EXPECT_EQ(best("* LIMIT 1 1"), 0.5) << "one word is there twice";
+}
+
+TEST_F(Queries, FirstValueWithoutAnOrderIsThatOfTheOldestWrite) {
+  const std::string first =
+      "FT.AGGREGATE i @price:[0 99] GROUPBY 0 REDUCE FIRST_VALUE 1 @title AS it";
+  EXPECT_EQ(Say(first), R"([1 ["it" "Running shoes"]])");
+  Say("HSET a price 81");
+  EXPECT_EQ(Say(first), R"([1 ["it" "Quick bread"]])");
+}
+
+TEST_F(Queries, AReducerOfNumbersTakesEachNumberOfAList) {
+  EXPECT_EQ(Say("FT.AGGREGATE i * GROUPBY 0 REDUCE TOLIST 1 @price AS all GROUPBY 0 REDUCE SUM 1 "
+                "@all AS sum REDUCE MAX 1 @all AS most"),
+            R"([1 ["sum" "83.5" "most" "80"]])");
+}
+
 TEST_F(Queries, AnErrorNamesItsCause) {
   const std::pair<std::string, const char*> cases[] = {
       {"FT.SEARCH i (quick", "Syntax error at offset 6"},
