@@ -1,12 +1,13 @@
 """Indexes in real servers: through restarts, backups and imports."""
 import contextlib
+import http.client
 import socket
 import struct
 import threading
 import unittest
 
 from backups import await_backup, restore, start
-from lab import PATIENT, Lab, until
+from lab import PATIENT, Lab, free_port, until
 from sources_test import OtherInfo
 
 DEFINITION = ("ON HASH PREFIX 2 a: b: STOPWORDS 1 der LANGUAGE german SCHEMA body AS text TEXT WEIGHT 2 SORTABLE "
@@ -67,6 +68,26 @@ class Indexes(unittest.TestCase):
                 node.start()
             until(lambda nodes=nodes: all(node.info("min_copies") == len(nodes) for node in nodes[1:]))
             self.assertEqual(nearest(nodes[-1]), FOUND)
+
+    def test_a_node_that_starts_is_ready_only_with_them(self):
+        port = free_port()
+        node = self.lab.cartwheel("--metrics-port", port)
+        define(node)
+        node("EVAL", "for i = 1, 100000 do redis.call('HSET', 'a:' .. i, 'body', 'word' .. i) end", 0)
+        node.kill()
+        node.start()
+        answers = set()
+
+        def is_ready():
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as probe:
+                probe.request("GET", "/readyz")
+                response = probe.getresponse()
+                answers.add(response.read().strip())
+                return response.status == 200
+
+        until(is_ready)
+        self.assertEqual(node.info("index0")["built"], 1)
+        self.assertIn(b"the node builds its indexes", answers)
 
     def test_a_backup_has_them(self):
         location = self.lab.directory / "backups"

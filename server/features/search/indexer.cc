@@ -127,8 +127,8 @@ void Indexer::Work(Budget& budget) {
   Budget upkeep(budget.left_ns() / kLeastUpkeepShare);
   for (size_t i = 0; i < busy_.size() && !budget.is_spent(); ++i) {
     NamedIndex& named = *busy_[i];
-    if (named.index.CatchUp(named.index.marks(), reader_.now_ms(), reader_, budget))
-      Build(named, budget);
+    Build(named, budget);
+    named.index.CatchUp(named.index.marks(), reader_.now_ms(), reader_, budget);
   }
   for (size_t i = 0; i < busy_.size() && !upkeep.is_spent(); ++i)
     busy_[i]->index.FreeNumbers(upkeep);
@@ -144,11 +144,15 @@ void Indexer::Work(Budget& budget) {
 }
 
 // Keys are not stored by their prefixes, so it walks all. Builds that stand at one place, as after
-// a start, share the walk.
+// a start, share the walk. Its keys queue with those of writes. So it goes on when its last ones
+// are read, and further if more keys wait: steady writes cannot keep it from its end.
 void Indexer::Build(NamedIndex& named, Budget& budget) {
-  constexpr size_t kStepsAtOnce = 256;
+  constexpr size_t kFewestSteps = 256;
+  constexpr size_t kMostSteps = 4096;
   constexpr size_t kStepNs = 200;
-  while (!named.is_built() && !budget.is_spent()) {
+  while (!named.is_built() && !budget.is_spent() &&
+         named.index.CatchUp(named.marks_of_build, reader_.now_ms(), reader_, budget)) {
+    const size_t steps = std::clamp(named.index.stale(), kFewestSteps, kMostSteps);
     const cluster::ScanPlace from = named.built_until;
     const auto takes_part = [from](const NamedIndex& other) {
       return other.built_until == from && other.index.stale() < kMostStaleKeys / 2;
@@ -158,17 +162,19 @@ void Indexer::Build(NamedIndex& named, Budget& budget) {
       if (other != &named && takes_part(*other)) building.push_back(other);
     }
     {
-      cluster::DatabaseWalk walk(replica_.engine(), 0, kStepsAtOnce);
+      cluster::DatabaseWalk walk(replica_.engine(), 0, steps);
       for (walk.Seek(from); walk.AtKey() && (!walk.Spent() || walk.place() == from); walk.Next()) {
         if (cluster::IsBlockRecord(walk.key())) continue;
         ForEachCovering(cluster::ClientNameOf(walk.key()), [&](NamedIndex& other) {
           if (std::ranges::contains(building, &other)) other.index.MarkStale(walk.key());
         });
       }
-      for (NamedIndex* const other : building) other->built_until = walk.place();
+      for (NamedIndex* const other : building) {
+        other->built_until = walk.place();
+        other->marks_of_build = other->index.marks();
+      }
     }
-    budget.Spend(kStepsAtOnce * kStepNs);
-    named.index.CatchUp(named.index.marks(), reader_.now_ms(), reader_, budget);
+    budget.Spend(steps * kStepNs);
   }
 }
 

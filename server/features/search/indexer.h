@@ -33,8 +33,9 @@ struct NamedIndex {
   const std::string words;  // of its definition, joined
   SearchIndex index;
   cluster::ScanPlace built_until = 0;
-  bool is_of_start = false;   // it was stored when this process began
-  bool has_answered = false;  // a search of all partitions has, at this gateway
+  uint64_t marks_of_build = 0;  // SearchIndex::marks() behind the build's last step
+  bool is_of_start = false;     // it was stored when this process began
+  bool has_answered = false;    // a search of all partitions has, at this gateway
   bool is_busy = false;
   uint64_t uses = 0;
 };

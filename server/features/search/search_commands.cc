@@ -139,11 +139,6 @@ void FtCreate(CommandContext& context, Search& search) {
   if (!index) return context.reply.Error(index.error());
   if (!MayUseKeys(context, *index, false)) return;
   state.definitions.Define(name, JoinWords(context.args.subspan(2)), context.now);
-  // The index of a small database is whole before the writes that follow it make the build long.
-  Budget budget(state.slice_ns / 8);
-  if (context.session.view == nullptr)
-    state.InSlice(budget, context.now,
-                  [&] { state.indexer.Build(*state.indexer.Find(name), budget); });
   state.waits.ReplyOk(context);
 }
 

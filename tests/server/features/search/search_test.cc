@@ -41,6 +41,23 @@ TEST_F(SearchAlone, EachWayToChangeAKeyReachesTheIndex) {
   EXPECT_EQ(Say("FT._LIST"), "[]");
 }
 
+TEST_F(SearchAlone, SteadyWritesDoNotKeepABuildFromItsEnd) {
+  Fill(3000);
+  std::string writes;  // more than a turn's slice indexes
+  for (int i = 0; i < 1000; ++i) writes += fmt::format("HSET doc:{0} n {0}\r\n", i);
+  Say("FT.ALTER i SCHEMA ADD other TAG");
+  const auto share_built = [&] {
+    return server().parts().search.FiguresOfIndexes()[0].share_built;
+  };
+  ASSERT_LT(share_built(), 1);
+  for (int turn = 0; turn < 200 && share_built() < 1; ++turn) {
+    Receive("writer", writes);
+    Advance(10);
+    TakeReplies("writer");
+  }
+  EXPECT_EQ(share_built(), 1);
+}
+
 TEST_F(SearchAlone, F9AnExpiredKeyOrFieldIsNotFound) {
   Fill(2);
   Say("PEXPIRE doc:0 50");
