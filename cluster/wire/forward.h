@@ -89,9 +89,14 @@ struct Forward {
   // Whether the sender has looked for the command's way, and looks again if it is refused.
   bool is_relayed = false;
   uint8_t relays = 0;  // how many nodes have passed the command on for its gateway
-  // These two are set only together with `is_exact`.
+  // The remaining fields are set only together with `is_exact`.
   LinePlace place{};
   bool wants_version = false;  // in the summary of the reply
+  // Unless it is 0, the long arguments have come ahead, in the ForwardParts of this number. They
+  // are empty here, and `long_sizes` has the size of each argument that is long, and 0 for each
+  // other.
+  uint64_t parts = 0;
+  std::vector<uint64_t> long_sizes{};
 
   static constexpr uint8_t kMostRelays = 2;
 
@@ -119,12 +124,20 @@ struct Forward {
     io.If(has_stamp, m.stamp.bits,
           [&](auto& bits) { io.U64(bits).Require(bits != 0 && bits <= kMaxDotNumber); });
     SeenOfKeys::NamedFields(io, has_named, m.session.named);
-    if (io.Continues(m.place.line != 0 || m.wants_version)) {
+    const auto has_more = [&m] { return m.place.line != 0 || m.wants_version || m.parts != 0; };
+    const bool continues = io.Continues(has_more());
+    if (continues) {
       io.Varint(m.place.line).Varint(m.place.number).Varint(m.place.before).Bits(m.wants_version);
-      io.Require(m.is_exact && (m.place.line != 0 || m.wants_version));
     } else {
       io.Set(m.place, LinePlace{}).Set(m.wants_version, false);
     }
+    if (io.Continues(m.parts != 0)) {
+      io.U64(m.parts).ListOf(m.long_sizes, [&](auto& size) { io.Varint(size); });
+      io.Require(m.parts != 0 && m.long_sizes.size() == m.arguments.size());
+    } else {
+      io.Set(m.parts, 0).Set(m.long_sizes, std::vector<uint64_t>());
+    }
+    io.Require(continues == has_more() && (m.is_exact || !continues));
   }
   bool operator==(const Forward&) const = default;
 };
@@ -133,6 +146,23 @@ constexpr MessageKind<Forward> KindOf(MessageType<6>) {
 }
 constexpr MessageKind<Forward> KindOf(MessageType<Forward::kTimedType>) {
   return KindOf(MessageType<6>{});
+}
+
+// The next bytes of the long arguments of a Forward that is yet to come. In one frame they would
+// hold up both nodes, and all other messages between them.
+struct ForwardPart {
+  uint64_t number = 0;  // another one begins the arguments of another command
+  uint64_t total_bytes = 0;
+  uint64_t offset = 0;
+  std::string_view bytes{};
+
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.number).Varint(m.total_bytes).Varint(m.offset).Bytes(m.bytes);
+  }
+  bool operator==(const ForwardPart&) const = default;
+};
+constexpr MessageKind<ForwardPart> KindOf(MessageType<92>) {
+  return {"ForwardPart", Taker::kServer};
 }
 
 // The outcome of a command, for the nodes that handle its reply. It is sent beside the reply's

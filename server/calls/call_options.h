@@ -11,6 +11,7 @@
 #include "cluster/record/session_context.h"
 #include "cluster/wire/forward.h"
 #include "resp/reply_writer.h"
+#include "server/client/pending_input.h"
 
 namespace cartwheel::server {
 
@@ -44,6 +45,8 @@ struct CallOptions {
   bool needs_entry = false;
   // Whether the client is at this node. Only then may this node make the call sloppy.
   bool is_at_gateway = true;
+  // Where the call's long arguments lie, if a KeptCommand need not copy them.
+  SharedRequest::weak_type request{};
 
   // Call for another attempt, which follows no other call.
   void LeaveLine() {

@@ -46,6 +46,8 @@ void ClientCalls::Begin(Session& session, const Command& command, Args args,
   const cluster::Time time = member_.node_driver().TimeOf(now);
   CallOptions options = OptionsOf(session);
   options.session = &session.seen;
+  if (session.input.size() > PendingInput::kKeptBytes)
+    options.request = session.input.Share(std::ranges::max(args, {}, &std::string_view::size));
   if (IsBlock(command) && !session.user->MayDoAll()) options.user = session.user->name();
   const size_t begin = session.replies.Begin();
   if (command.HasFlag(kReadOnly) && pipelines_.MayReadHere(session, command, args) &&

@@ -103,6 +103,8 @@ void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& messa
       if (!replica_.Owns(range.partition)) ++telemetry_.statistics().changes_elsewhere;
     }
     router_.On(from, *reply, time);
+  } else if (const auto* const part = std::get_if<cluster::ForwardPart>(&message)) {
+    forwarded_.On(from, *part);
   } else if (const auto* const question = std::get_if<cluster::AwaitWrites>(&message)) {
     coordinator_.dirty_reads().On(from, *question);
   } else if (const auto* const answer = std::get_if<cluster::WritesEnded>(&message)) {

@@ -18,7 +18,7 @@ CoordinatedCall& CallTable::Add(const Origin& origin, const Command& command, Ar
   call.command = &command;
   call.options = options;
   call.result.origin = origin;
-  call.kept.Assign(args);
+  call.kept.Assign(args, options.request);
   call.kept.List(call.args);
   return call;
 }
@@ -34,6 +34,7 @@ void CallTable::Remove(CoordinatedCall& call) {
                        call.request.keys.size() * sizeof(cluster::KeyRef);
   if (spares_.size() == kMostSpares || bytes > kMostSpareBytes) return;
   static_cast<CallProgress&>(call) = {};
+  call.kept.ReleaseRequest();
   call.request.keys.clear();
   call.request.more_keys.clear();
   call.partitions.clear();

@@ -12,7 +12,7 @@ uint64_t DecisionAttempts::Add(const Origin& client, const Command& command, Arg
   Decision& decision = decisions_[next_id_];
   decision.client = client;
   decision.command = &command;
-  decision.args.Assign(args);
+  decision.args.Assign(args, options.request);
   decision.options = options;
   decision.options.LeaveLine();
   decision.until_us = until_us;

@@ -34,9 +34,18 @@ cluster::Forward ForwardIn(std::string_view frame) {
 }  // namespace
 
 void ForwardedCalls::On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now) {
+  if (message.parts != 0) return OnWithParts(from, message, now);
   if (node_.peers().outbox().IsCongested(from) || behind_link_.contains(from))
     return KeepFrame(message, behind_link_[from]);
   Admit(from, message, now);
+}
+
+void ForwardedCalls::OnWithParts(cluster::NodeId from, cluster::Forward message,
+                                 cluster::Time now) {
+  request_ = arrived_.PutBack(from, message);
+  request_ == nullptr ? Begin(from, message, {ForwardedLines::Start::kRefused}, now)
+                      : On(from, message, now);
+  request_.reset();
 }
 
 void ForwardedCalls::Admit(cluster::NodeId from, const cluster::Forward& message,
@@ -90,6 +99,7 @@ bool ForwardedCalls::Resume(cluster::Time now) {
 
 void ForwardedCalls::PeerDown(cluster::NodeId peer) {
   long_sender_.PeerDown(peer);
+  arrived_.PeerDown(peer);
   lines_.PeerDown(peer);
   behind_link_.erase(peer);
   behind_writes_.erase(peer);
@@ -126,6 +136,7 @@ void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message
   options.is_relayed = message.is_relayed;
   options.relays = message.relays;
   options.is_at_gateway = false;
+  options.request = request_;
   if (message.within_us != 0) options.until_us = UntilOf(message, now);
   std::optional<Run> run = AnswerAtOnce(peer, *command, message, options, now);
   if (!run && !IsNew(from, message.sequence)) return;

@@ -11,6 +11,7 @@
 
 #include "server/calls/coordinator.h"
 #include "server/calls/forwarded_lines.h"
+#include "server/calls/long_arguments.h"
 #include "server/calls/long_replies.h"
 #include "server/calls/remembered_replies.h"
 #include "server/calls/router.h"
@@ -29,6 +30,7 @@ class ForwardedCalls {
         results_(results) {}
 
   void On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now);
+  void On(cluster::NodeId from, const cluster::ForwardPart& part) { arrived_.On(from, part); }
   // Call when `gateway` sends a Ping, as it does while it waits for a reply. If one of its calls
   // has been here for an rpc timeout, this node tells the gateway that it is still at work. A call
   // can take that long without any long turn: it may work in slices, or wait for a busy node.
@@ -47,6 +49,7 @@ class ForwardedCalls {
  private:
   using Frames = std::map<cluster::NodeId, std::deque<std::string>>;  // by gateway, and never empty
 
+  void OnWithParts(cluster::NodeId from, cluster::Forward message, cluster::Time now);
   void Admit(cluster::NodeId from, const cluster::Forward& message, cluster::Time now);
   void Begin(cluster::NodeId from, const cluster::Forward& message, ForwardedLines::Turn turn,
              cluster::Time now);
@@ -67,6 +70,8 @@ class ForwardedCalls {
   Coordinator& coordinator_;
   CallResults& results_;
   LongReplySender long_sender_;
+  ArrivedArguments arrived_;
+  SharedRequest request_;  // of the message that OnWithParts handles
   ForwardedLines lines_;
   Frames behind_link_;    // the commands that wait for their link
   Frames behind_writes_;  // those of release 0.4 that wait for all earlier writes of their gateway

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <boost/container/flat_map.hpp>
+#include <boost/container/flat_set.hpp>
 
 #include "cluster/members/work_notice.h"
 #include "server/calls/remembered_replies.h"
@@ -53,23 +54,73 @@ void Forwarder::Forward(cluster::NodeId to, const Origin& origin, const Command&
   tracked.patient_until_us = now_us + patience_us() + way_us;
   if (options.levels.regions > 1)
     tracked.patient_until_us += 2 * node_.peers().latency().LongestRoundTrip();
-  if (options.until_us != INT64_MAX) {
-    const Window window = WindowOfRelay(tracked.call, now_us);
-    if (window.length_us > 0) return Send(std::move(tracked), window, now_us);
-    return lost_.push_back({std::move(tracked.call), UnsentReply()});
-  }
-  if (command.HasFlag(kReadOnly)) {
-    tracked.needs_us = cluster_.deadline_us + way_us;
-    const Window window = OpenWindow(to, tracked.needs_us, now_us);
-    return Send(std::move(tracked), window, now_us);
-  }
   // The window follows `dyn-rpc-timeout` and `dyn-deadline`. So an operator who raises either
   // option can make the node wait longer for a silent coordinator.
-  tracked.needs_us = std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4) + way_us;
-  if (options.stamp != cluster::Hlc{} && options.is_at_gateway)
+  const bool reads = command.HasFlag(kReadOnly);
+  tracked.needs_us = way_us + (reads ? cluster_.deadline_us
+                                     : std::max(cluster_.rpc_timeout_us, cluster_.deadline_us / 4));
+  if (options.stamp != cluster::Hlc{} && options.is_at_gateway && options.until_us == INT64_MAX)
     store_.merger().awaited_versions().Await(tracked.call.ref(), options.stamp);
-  const Window window = OpenWindow(to, tracked.needs_us, now_us);
-  Send(std::move(tracked), window, now_us);
+  Begin(std::move(tracked), now_us);
+}
+
+void Forwarder::Begin(Tracked&& tracked, int64_t now_us) {
+  tracked.parts = 0;
+  if (!MustWait(tracked.call)) return Send(std::move(tracked), now_us);
+  unsent_.push_back({.sequence = next_sequence_++, .progress_us = now_us});
+  sent_.try_emplace(unsent_.back().sequence, std::move(tracked));
+  next_part_us_ = now_us;
+}
+
+bool Forwarder::MustWait(const Call& call) {
+  const auto is_before = [&](const Unsent& unsent) {
+    const Call& other = sent_.at(unsent.sequence).call;
+    return other.to == call.to && other.options.place.line == call.options.place.line;
+  };
+  if (call.options.place.line != 0 && std::ranges::any_of(unsent_, is_before)) return true;
+  if (call.args.bytes() < cluster_.long_argument_bytes || !call.options.is_exact ||
+      !node_.peers().version().AllSpeak(cluster::kExactProtocol))
+    return false;
+  call.args.List(message_.arguments);
+  return long_arguments_.TotalBytes(message_.arguments) > 0;
+}
+
+// Each link gets one part at most.
+void Forwarder::SendParts(int64_t now_us) {
+  constexpr int64_t kLookAgainUs = 1'000;
+  next_part_us_ = now_us + kLookAgainUs;
+  boost::container::flat_set<cluster::NodeId> served;
+  std::erase_if(unsent_, [&](Unsent& unsent) {
+    const Call& call = sent_.at(unsent.sequence).call;
+    if (served.contains(call.to)) return false;
+    call.args.List(message_.arguments);
+    const size_t bytes = long_arguments_.TotalBytes(message_.arguments);
+    if (bytes > 0) served.insert(call.to);
+    if (bytes > 0 && !SendNextPart(unsent, now_us))
+      return End(unsent.sequence, UnsentReply()), true;
+    if (unsent.sent_bytes < bytes) return false;
+    Tracked tracked = std::move(sent_.at(unsent.sequence));
+    sent_.erase(unsent.sequence);
+    tracked.parts = bytes > 0 ? unsent.sequence : 0;
+    tracked.patient_until_us += now_us - std::max(tracked.began_us, tracked.sent_us);
+    Send(std::move(tracked), now_us);
+    return true;
+  });
+}
+
+// Sends nothing while the link has a part to send. Returns false if the peer takes no more.
+// message_.arguments must hold the call's arguments.
+bool Forwarder::SendNextPart(Unsent& unsent, int64_t now_us) {
+  cluster::Peers& peers = node_.peers();
+  const cluster::NodeId to = sent_.at(unsent.sequence).call.to;
+  if (!peers.health().Answers(to)) return false;
+  if (peers.outbox().Backlog(to) >= long_arguments_.part_bytes())
+    return peers.Probe(to, unsent.progress_us, now_us), true;
+  const cluster::ForwardPart part =
+      long_arguments_.PartOf(unsent.sequence, message_.arguments, unsent.sent_bytes);
+  unsent.sent_bytes += part.bytes.size();
+  unsent.progress_us = next_part_us_ = now_us;
+  return peers.SendAnyway(to, part);
 }
 
 std::optional<uint64_t> Forwarder::SendUntracked(cluster::NodeId to, const Command& command,
@@ -77,7 +128,7 @@ std::optional<uint64_t> Forwarder::SendUntracked(cluster::NodeId to, const Comma
                                                  int64_t now_us) {
   const uint64_t sequence = next_sequence_++;
   const bool is_sent = Transmit(sequence, MakeCall(to, ReplyPlace{}, command, args, options),
-                                OpenWindow(to, cluster_.deadline_us, now_us));
+                                OpenWindow(to, cluster_.deadline_us, now_us), /*parts=*/0);
   return is_sent ? std::optional(sequence) : std::nullopt;
 }
 
@@ -87,7 +138,7 @@ Forwarder::Call Forwarder::MakeCall(cluster::NodeId to, const Origin& origin,
             .to = to,
             .command = &command,
             .options = options,
-            .args = KeptCommand(args)};
+            .args = KeptCommand(args, options.request)};
   KeyIndexesOf(command, args, key_indexes_);
   if (!key_indexes_.empty()) call.key_index = key_indexes_[0];
   call.has_one_key = key_indexes_.size() == 1;
@@ -120,7 +171,12 @@ bool Forwarder::HasOtherWay(const Call& call) const {
          routing.TowardsHolderOf(call.ref(), call.options.levels) != call.to;
 }
 
-void Forwarder::Send(Tracked&& tracked, const Window& window, int64_t now_us) {
+void Forwarder::Send(Tracked&& tracked, int64_t now_us) {
+  const bool is_relayed = tracked.call.options.until_us != INT64_MAX;
+  const Window window = is_relayed ? WindowOfRelay(tracked.call, now_us)
+                                   : OpenWindow(tracked.call.to, tracked.needs_us, now_us);
+  if (is_relayed && window.length_us == 0)
+    return lost_.push_back({std::move(tracked.call), UnsentReply()});
   const uint64_t sequence = next_sequence_++;
   tracked.window = window;
   tracked.sent_us = now_us;
@@ -129,13 +185,14 @@ void Forwarder::Send(Tracked&& tracked, const Window& window, int64_t now_us) {
   // must reach the coordinator before this command. So the command may have to wait for Committed.
   // A command that cannot be sent waits too: Committed tries again, or ends the call.
   const bool may_leave = !node_.writes().has_unsent_copies() && behind_copies_.empty();
-  const bool is_sent = may_leave && Transmit(sequence, tracked.call, window);
+  const bool is_sent = may_leave && Transmit(sequence, tracked.call, window, tracked.parts);
   if (!is_sent) behind_copies_.push_back(sequence);
   sent_.try_emplace(sequence, std::move(tracked));
   in_order_.push_back(sequence);
 }
 
-bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& window) {
+bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& window,
+                         uint64_t parts) {
   const CallOptions& options = call.options;
   message_.sequence = sequence;
   message_.database = options.database;
@@ -153,6 +210,7 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.wants_version = message_.is_exact && options.wants_version;
   message_.relays = speaks_exact ? options.relays : 0;
   TellSession(call);
+  parts == 0 ? void(message_.parts = 0) : long_arguments_.LeaveOut(parts, message_);
   if (!node_.peers().SendAnyway(call.to, message_)) return false;
   node_.peers().outbox().NoteQuestion(call.to);
   return true;
@@ -182,7 +240,7 @@ void Forwarder::Committed() {
     // A command is not sent if its link has broken meanwhile. The peer may have restarted, and the
     // command's window would then refer to the peer's old clock.
     const Tracked& tracked = found->second;
-    if (tracked.is_cut_off || !Transmit(sequence, tracked.call, tracked.window))
+    if (tracked.is_cut_off || !Transmit(sequence, tracked.call, tracked.window, tracked.parts))
       unsent.push_back(sequence);
   }
   behind_copies_.clear();
@@ -243,8 +301,7 @@ void Forwarder::SendAgain(Tracked tracked, int64_t now_us) {
       (is_in_vain || HasOtherWay(call) || !node_.peers().health().Answers(call.to) ||
        IsSilent(call.to, now_us)))
     return lost_.push_back({std::move(tracked.call), ErrorReply(kTooLate)});
-  const Window window = OpenWindow(tracked.call.to, tracked.needs_us, now_us);
-  Send(std::move(tracked), window, now_us);
+  Begin(std::move(tracked), now_us);
 }
 
 void Forwarder::DropAnswered() {
@@ -282,6 +339,9 @@ void Forwarder::PeerDown(cluster::NodeId peer) {
     tracked.is_cut_off = true;
     if (tracked.call.command->HasFlag(kReadOnly)) Lose(sequence);
   }
+  std::erase_if(unsent_, [&](const Unsent& unsent) {
+    return sent_.at(unsent.sequence).call.to == peer && (End(unsent.sequence, UnsentReply()), true);
+  });
 }
 
 void Forwarder::Lose(uint64_t sequence) {
@@ -304,15 +364,18 @@ void Forwarder::Postpone(int64_t by_us) {
 
 int64_t Forwarder::NextDeadline() const {
   if (!behind_copies_.empty()) return 0;
-  if (in_order_.empty()) return INT64_MAX;
-  return std::max(sent_.at(in_order_.front()).sent_us + node_.peers().probe_step_us(),
-                  next_look_us_);
+  const int64_t part_us = unsent_.empty() ? INT64_MAX : next_part_us_;
+  if (in_order_.empty()) return part_us;
+  return std::min(
+      part_us,
+      std::max(sent_.at(in_order_.front()).sent_us + node_.peers().probe_step_us(), next_look_us_));
 }
 
 // Checks the calls that have waited for a probe step or longer. The check runs up to fifty
 // times per rpc timeout. With thousands of calls it runs less often, because it would otherwise add
 // to the load that makes the calls wait.
 void Forwarder::OnTime(int64_t now_us) {
+  if (!unsent_.empty() && now_us >= next_part_us_) SendParts(now_us);
   if (in_order_.empty() || now_us < next_look_us_) return;
   if (in_order_.size() > 2 * sent_.size())
     std::erase_if(in_order_, [this](uint64_t sequence) { return !sent_.contains(sequence); });

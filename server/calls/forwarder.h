@@ -5,6 +5,9 @@
 // coordinator reads a write after the window, it does nothing, and the write is sent again with a
 // longer window.
 //
+// A command with long arguments waits until these have gone ahead (long_arguments.h), and so do the
+// commands that follow it in its line. Its window opens only then.
+//
 // All times are in microseconds of a monotonic clock.
 #pragma once
 
@@ -22,6 +25,7 @@
 #include "cluster/members/cluster_clock.h"
 #include "server/calls/call_options.h"
 #include "server/calls/kept_command.h"
+#include "server/calls/long_arguments.h"
 #include "server/calls/origin.h"
 #include "server/peers/cluster_options.h"
 #include "server/table/command.h"
@@ -109,7 +113,14 @@ class Forwarder {
     int64_t needs_us = 0;  // the length of window that the command needs when it is sent next
     int64_t sent_us = 0;   // when the command was last sent, or 0 if it has not been sent yet
     Window window{};
+    uint64_t parts = 0;       // as in cluster::Forward
     bool is_cut_off = false;  // the link has broken since the command was sent
+  };
+  // A command in `sent_` that waits for its own long arguments, or behind those of another one.
+  struct Unsent {
+    uint64_t sequence;  // also the number of its parts
+    size_t sent_bytes = 0;
+    int64_t progress_us;
   };
   // The last Ping that was sent to a node to find out whether it is alive. When the reply to a
   // command is overdue, its coordinator gets such a Ping.
@@ -123,8 +134,12 @@ class Forwarder {
   Window OpenWindow(cluster::NodeId to, int64_t length_us, int64_t now_us) const;
   Window WindowOfRelay(const Call& call, int64_t now_us) const;
   bool HasOtherWay(const Call& call) const;
-  void Send(Tracked&& tracked, const Window& window, int64_t now_us);
-  bool Transmit(uint64_t sequence, const Call& call, const Window& window);
+  void Begin(Tracked&& tracked, int64_t now_us);
+  bool MustWait(const Call& call);
+  void SendParts(int64_t now_us);
+  bool SendNextPart(Unsent& unsent, int64_t now_us);
+  void Send(Tracked&& tracked, int64_t now_us);
+  bool Transmit(uint64_t sequence, const Call& call, const Window& window, uint64_t parts);
   void TellSession(const Call& call);
   void SendAgain(Tracked tracked, int64_t now_us);
   void Lose(uint64_t sequence);
@@ -148,6 +163,9 @@ class Forwarder {
   // be answered already, and so be missing from sent_.
   std::deque<uint64_t> in_order_;
   std::vector<uint64_t> behind_copies_;
+  LongArguments long_arguments_{cluster_.long_argument_bytes};
+  std::vector<Unsent> unsent_;
+  int64_t next_part_us_ = 0;
   std::map<cluster::NodeId, Probe> probes_;
   int64_t next_look_us_ = 0;
   std::vector<Lost> lost_;

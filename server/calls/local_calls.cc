@@ -47,7 +47,9 @@ void LocalCalls::Run(Session& session, const Command& command, Args args, Now no
   if (outcome.blocks) {
     Block(session, now);
   } else if (outcome.sliced != nullptr) {
-    auto request = session.input.Keep(outcome.sliced->source().unread);
+    std::string_view& unread = outcome.sliced->source().unread;
+    SharedRequest request = session.input.Share(unread);
+    if (request == nullptr) unread = *(request = std::make_shared<std::string>(unread));
     sliced_.push_back({std::move(outcome.sliced), std::move(request), session.id,
                        session.replies.Take(begin), session.AsksForDisk(command)});
     clients_.Hold(session, AwaitsWork{session.ReserveReply().reply});

@@ -50,7 +50,7 @@ class LocalCalls final : public Calls {
  private:
   struct WriteUnderWay {
     std::unique_ptr<SlicedWrite> write;
-    std::unique_ptr<std::string> request;  // has what the source has yet to read
+    SharedRequest request;  // has what the source has yet to read
     SessionId session = 0;
     std::string reply;
     bool asks_for_disk = false;

@@ -67,7 +67,7 @@ bool Pipelines::Begin(Session& session, ReplyPlace place, const Command& command
   storage::Check(place.line == kNoLine, "a call joins its line when it begins");
   PipelineOrder& order = session.order;
   if (!order.has_waiting && TryToBegin(order, place, command, args, options, now)) return true;
-  Keep(order, {place, &command, KeptCommand(args), std::move(options)});
+  Keep(order, {place, &command, KeptCommand(args, options.request), options});
   return pipelines_.at(session.id).bytes < kLineCreditBytes;
 }
 

@@ -25,7 +25,7 @@ void ValidatedReads::Begin(uint64_t decision, Args args, cluster::Time now) {
   const auto [at, is_new] = reads_.try_emplace(decision);
   storage::Check(is_new, "a call has one attempt at a time");
   Read& read = at->second;
-  read.kept.Assign(args);
+  read.kept.Assign(args, request.options.request);
   std::vector<std::string_view> words;
   read.kept.List(words);
   read.is_batch = request.command->HasTrait(kCarriesBatch);

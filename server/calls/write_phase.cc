@@ -155,6 +155,11 @@ CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
     return CallStage::kAskForTerm;
   }
   const SlicedWrite::Slice slice = call.sliced->Next(now.unix_ms);
+  const auto is_shared = [&call](const cluster::KeyRef& ref) { return call.kept.Shares(ref.key); };
+  if (call.sliced->source().unread.empty() && std::ranges::none_of(call.request.keys, is_shared)) {
+    call.kept.ReleaseRequest();
+    call.kept.List(call.args);
+  }
   if (slice.empty() && !call.sliced->is_over()) {
     store_.page_work().NoteProgress();  // so the call goes on in the next turn
     return CallStage::kParked;

@@ -33,6 +33,8 @@ struct ClusterOptions {
   cluster::Levels levels;  // of requests that ask for nothing else
   int64_t rpc_timeout_us = 250'000;
   int64_t deadline_us = 1'000'000;
+  // An argument of this size is forwarded in parts. To copy a shorter one takes a millisecond.
+  size_t long_argument_bytes = 2UL << 20;
 };
 
 // Those of the topology; nullptr: of a node that is in no cluster.

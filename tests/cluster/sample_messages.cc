@@ -230,6 +230,8 @@ std::vector<Message> SampleMessages() {
       MomentTalk{"\x01\x03\x05\x01\x01"},
       AwaitWrites{300},
       WritesEnded{300},
+      ForwardPart{.number = 7, .total_bytes = 9, .offset = 5, .bytes = "part"},
+      Forward{.arguments = {"set", "k", ""}, .is_exact = true, .parts = 7, .long_sizes = {0, 0, 9}},
       UsedEarlier{.hash = 1, .idle_s = 1000},
       UsedEarlier{.hash = 2, .frequency = 255},
       AskBatch{.id = 7, .epoch = 300, .least_term = kMaxTerm},

@@ -54,6 +54,7 @@ std::optional<std::string> Node::Boot(int64_t now_us) {
     members->incarnation = static_cast<uint64_t>(machine_.clock().At(now_us).unix_ms());
     members->members = options_.members;
     members->levels = options_.levels;
+    if (options_.seed % 4 == 0) members->long_argument_bytes = 200;  // blocks then go in parts
   }
   std::optional<server::MembershipOptions> membership_options;
   if (options_.topology) {
