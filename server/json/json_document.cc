@@ -125,6 +125,27 @@ void JsonDocument::Slice(const JsonNode& array, uint64_t first, uint64_t end, Js
   Spend(PackedOf(array.id()).Slice(first, end, array.depth + 1, out));
 }
 
+size_t JsonDocument::BytesOfText(const JsonNode& node) {
+  if (!node.is_in_pieces()) return node.text.size();
+  JsonNodes pieces;
+  ItemsWithin(node.pieces(), pieces);
+  size_t bytes = 1;
+  for (const JsonNode& piece : pieces) bytes += piece.text.size() - 1;
+  return bytes;
+}
+
+JsonNode JsonDocument::Joined(JsonNode string) {
+  const auto [joined, is_new] = joined_.try_emplace(string.pieces().id(), "\"");
+  if (is_new) {
+    JsonNodes pieces;
+    ItemsWithin(string.pieces(), pieces);
+    joined->second.reserve(BytesOfText(string));
+    for (const JsonNode& piece : pieces) joined->second += piece.text.substr(1);
+  }
+  string.text = joined->second;
+  return string;
+}
+
 JsonNodes JsonDocument::HiddenBy(const JsonNode& node) {
   JsonNodes hidden;
   if (node.is_in_run) return hidden;
@@ -137,6 +158,9 @@ JsonNodes JsonDocument::HiddenBy(const JsonNode& node) {
 
 bool AreEqualJson(JsonDocument& of_a, const JsonNode& a, JsonDocument& of_b, const JsonNode& b,
                   bool is_strict) {
+  if (a.kind() == b.kind() && (a.is_in_pieces() || b.is_in_pieces()))
+    return of_a.BytesOfText(a) == of_b.BytesOfText(b) &&
+           AreEqualJson(of_a, of_a.Whole(a), of_b, of_b.Whole(b), is_strict);
   if (a.kind() != b.kind() ||
       !of_a.Spend(1 + std::min(a.text.size(), b.text.size()) / JsonDocument::kBytesOfStep))
     return false;

@@ -43,6 +43,9 @@ class JsonDocument {
   bool HasOnlyRuns(const JsonNode& node);
   // The array must be packed.
   PackedArray& PackedOf(JsonId array);
+  // Returns the node, but a string in pieces as a leaf with all of its text.
+  JsonNode Whole(const JsonNode& node) { return node.is_in_pieces() ? Joined(node) : node; }
+  size_t BytesOfText(const JsonNode& node);  // of Whole(node)
   // Returns the siblings that the node hides.
   JsonNodes HiddenBy(const JsonNode& node);
 
@@ -83,6 +86,7 @@ class JsonDocument {
   };
 
   uint64_t most_steps() const { return kFreeSteps + kStepsOfValue * values_; }
+  JsonNode Joined(JsonNode string);
   bool MayEnter(const JsonNode& node);
   uint64_t CountBefore(JsonId id, bool with_anchor);
   std::pair<uint64_t, uint64_t> RanksOf(const JsonNode& node);
@@ -93,6 +97,7 @@ class JsonDocument {
   // both of its ends again and again.
   std::array<Counted, 2> counted_;
   std::map<JsonId, PackedArray> packed_;
+  std::map<JsonId, std::string> joined_;
   uint64_t values_ = items_.size();
   uint64_t steps_ = 0;
   std::optional<JsonError> error_;

@@ -32,19 +32,16 @@ void JsonEditor::BeginDocument(JsonTree& tree, size_t slice_bytes) {
   Write("", 0, tree, 0, Purpose::kSet);
 }
 
-bool JsonEditor::WriteMore() {
-  if (unwritten_.empty()) {
-    // The ids are freed in slices too. One takes about as long as so many bytes of items.
-    constexpr size_t kBytesOfId = 8;
-    taken_.erase(
-        taken_.begin(),
-        std::ranges::next(taken_.begin(), static_cast<ptrdiff_t>(slice_bytes_ / kBytesOfId + 1),
-                          taken_.end()));
-    return !taken_.empty();
-  }
+void JsonEditor::WriteMore() {
   bytes_.reserve(slice_bytes_ + slice_bytes_ / 8);  // they are kept, so they must not double
   for (const Within& within : std::exchange(unwritten_, {})) WriteWithin(within);
-  return true;
+}
+
+bool JsonEditor::FreeIds(size_t bytes) {
+  constexpr size_t kBytesOfId = 8;
+  const auto count = static_cast<ptrdiff_t>(bytes / kBytesOfId + 1);
+  taken_.erase(taken_.begin(), std::ranges::next(taken_.begin(), count, taken_.end()));
+  return !taken_.empty();
 }
 
 void JsonEditor::MoveItemsTo(SortedItems& items) {
@@ -68,7 +65,7 @@ void JsonEditor::Replace(const JsonNode& node, const JsonTree& tree) {
 void JsonEditor::ReplaceWithLeaf(const JsonNode& node, std::string_view text) {
   if (IsGone(node)) return;
   Vacate(node);
-  Put(node.name, node.ordinal, text);
+  WriteLeaf(node.name, node.ordinal, text);
 }
 
 void JsonEditor::AddMember(const JsonNode& object, std::string_view name, const JsonTree& tree) {
@@ -177,8 +174,9 @@ void JsonEditor::Vacate(const JsonNode& node) {
         JsonPositions::IndexOf(node.name.substr(kJsonIdBytes)));
   removed_bytes_ += node.name.size() + 1 + node.text.size() + kBesideJsonItem;
   JsonNodes versions = document_.HiddenBy(node);
-  if (node.has_id()) versions.push_back(node);
-  for (const JsonNode& each : versions) {
+  if (node.has_id() || node.is_in_pieces()) versions.push_back(node);
+  for (const JsonNode& version : versions) {
+    const JsonNode each = version.is_in_pieces() ? version.pieces() : version;
     if (!each.has_id()) continue;
     RemoveChildren(each);
     Drop(JsonName(each.id()).get());
@@ -219,7 +217,8 @@ void JsonEditor::Write(std::string_view name, uint64_t ordinal, const JsonTree& 
                        Purpose purpose) {
   if (depth > rules_.most_depth) document_.Fail(JsonError::TooDeep(rules_));
   if (!document_.ok()) return;
-  if (tree.is_string()) return Put(name, ordinal, TextOfTree(tree));
+  if (tree.is_string()) return WriteLeaf(name, ordinal, TextOfTree(tree));
+  if (HasPieces(tree)) return WriteWithin({&tree, BeginPieces(name, ordinal), 0, depth, purpose});
   const bool has_path = tree.is_object() && purpose != Purpose::kElement;
   const JsonId id = has_path ? IdForObject(name) : DrawId(tree.is_array());
   const JsonName anchor(id);
@@ -244,6 +243,8 @@ void JsonEditor::WriteWithin(Within within) {
     } else if (const JsonTree& element = within.tree->get_array()[next];
                TextOfTree(element).starts_with(',')) {
       WriteRun(within, TextOfTree(element).substr(1));
+    } else if (TextOfTree(element).starts_with(kMarkOfPiece)) {
+      WritePiece(within.id, next, TextOfTree(element).substr(1));
     } else {
       Write(JsonName(within.id, JsonPositions(next).Next()).get(), 0, element, within.depth,
             within.purpose);
@@ -263,6 +264,26 @@ void JsonEditor::WriteRun(const Within& at, std::string_view numbers) {
   if (rules_.packs_arrays) return Put(PackedArray::NameOfRun(at.id, index).get(), 0, numbers);
   for (JsonPositions positions(index); !numbers.empty();)
     Put(JsonName(at.id, positions.Next()).get(), 0, TakeFirstNumber(numbers));
+}
+
+void JsonEditor::WriteLeaf(std::string_view name, uint64_t ordinal, std::string_view text) {
+  if (text.size() <= 1 + JsonRules::kLongestWholeString || text[0] != '"' || !rules_.packs_arrays)
+    return Put(name, ordinal, text);
+  const JsonId id = BeginPieces(name, ordinal);
+  for (size_t index = 0; 1 + index * JsonRules::kPieceBytes < text.size(); ++index)
+    WritePiece(id, index, text.substr(1 + index * JsonRules::kPieceBytes, JsonRules::kPieceBytes));
+}
+
+JsonId JsonEditor::BeginPieces(std::string_view name, uint64_t ordinal) {
+  const JsonId id = DrawId(/*is_array=*/true);
+  Put(name, ordinal, std::string("l[").append(JsonName(id).get()));
+  Put(JsonName(id).get(), 0, "");
+  return id;
+}
+
+void JsonEditor::WritePiece(JsonId string, uint64_t index, std::string_view bytes) {
+  Put(PackedArray::NameOfRun(string, index * kNumbersInRun).get(), 0,
+      std::string("\"").append(bytes));
 }
 
 // Members may be left of an earlier object at this path, which another node has removed while they

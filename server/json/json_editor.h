@@ -29,10 +29,13 @@ class JsonEditor {
 
   // These write the same items in slices of about so many bytes, in an editor of a document without
   // items. `tree` must outlive them, and loses its values as they are written, so that the document
-  // is not in memory twice. WriteMore returns false if there are no more.
+  // is not in memory twice.
   void BeginDocument(JsonTree& tree, size_t slice_bytes);
-  bool WriteMore();
+  void WriteMore();
+  void GiveUpDocument() { unwritten_.clear(); }
   bool has_written_all() const { return unwritten_.empty(); }
+  // Afterwards: does about the work of such a slice. Returns false if nothing is left to free.
+  bool FreeIds(size_t bytes);
   // Takes the items that have been written.
   void MoveItemsTo(SortedItems& items);
 
@@ -76,6 +79,9 @@ class JsonEditor {
   void SortEdits();
   void WriteWithin(Within within);
   void WriteRun(const Within& at, std::string_view numbers);
+  void WriteLeaf(std::string_view name, uint64_t ordinal, std::string_view text);
+  JsonId BeginPieces(std::string_view name, uint64_t ordinal);
+  void WritePiece(JsonId string, uint64_t index, std::string_view bytes);
   static void FreeWritten(const JsonTree& parent, size_t index);
   JsonId IdForObject(std::string_view name);
   JsonId DrawId(bool is_array);

@@ -11,7 +11,8 @@
 // An ordinal is a varint that keeps members in their order. An anchor shows that its id is taken,
 // and by which item if it is a hash. The *text* of a value is '{' or '[' and its id, '"' and the
 // bytes of a string, or else its JSON as the client has sent it. A packed array has a 'p' behind
-// its id, and items of two more kinds (packed_array.h).
+// its id, and items of two more kinds (packed_array.h). A long string lies in *pieces*, so that no
+// turn has to write all of it. Its text is 'l' and that of an array, whose runs are strings.
 //
 // An object's id is a hash of its item's name. So objects that two nodes create at one path are
 // one, and their members merge. An array's id is random, so two such arrays are siblings. Any
@@ -27,6 +28,7 @@
 
 #include "cluster/record/element.h"
 #include "cluster/record/new_formats.h"
+#include "storage/check.h"
 
 namespace cartwheel::server {
 
@@ -73,7 +75,8 @@ struct JsonNode {
     switch (text[0]) {
       case '{': return JsonKind::kObject;
       case '[': return JsonKind::kArray;
-      case '"': return JsonKind::kString;
+      case '"':
+      case 'l': return JsonKind::kString;
       case 't':
       case 'f': return JsonKind::kBoolean;
       case 'n': return JsonKind::kNull;
@@ -85,7 +88,13 @@ struct JsonNode {
   bool has_id() const { return is_object() || is_array(); }
   bool is_packed() const { return is_array() && text.size() > 1 + kJsonIdBytes; }
   JsonId id() const { return JsonIdIn(text.substr(1)); }
-  std::string_view string() const { return text.substr(1); }
+  bool is_in_pieces() const { return text[0] == 'l' && text.size() > 1; }
+  JsonNode pieces() const { return {.text = text.substr(1)}; }
+  // Call it on what JsonDocument::Whole returns.
+  std::string_view string() const {
+    storage::Check(!is_in_pieces(), "the pieces of a string are joined");
+    return text.substr(1);
+  }
   std::string_view member() const {
     return name.size() < kMemberNameAt ? "" : name.substr(kMemberNameAt);
   }

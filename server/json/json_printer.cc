@@ -24,6 +24,7 @@ void AppendJsonString(std::string_view text, std::string& out) {
 }
 
 void JsonPrinter::Value(const JsonNode& node) {
+  if (node.is_in_pieces()) return Value(document_.Whole(node));
   if (!HasRoomFor(node.text.size())) return;
   if (node.text[0] == '"') return AppendJsonString(node.string(), text_);
   if (!node.has_id()) return void(text_ += node.text);

@@ -10,11 +10,14 @@ namespace cartwheel::server {
 struct JsonRules {
   // No document is deeper, whatever the options say. Walks through a document are recursive.
   static constexpr int kDeepest = 512;
+  // A string that is longer than the first lies in pieces of the second size.
+  static constexpr size_t kLongestWholeString = 1UL << 20;
+  static constexpr size_t kPieceBytes = 64UL << 10;
 
   uint64_t most_bytes = 512UL << 20;  // of a document's items
   int most_depth = kDeepest;
   bool is_of_valkey = false;   // the dialect (docs/json.md)
-  bool packs_arrays = true;    // false while a member has release 0.4
+  bool packs_arrays = true;    // and long strings; false while a member has release 0.4
   bool moves_elements = true;  // false while another node may change them
   // It times regular expressions. Without one, each counts for the most that it may take.
   int64_t (*stopwatch_us)() = nullptr;

@@ -162,6 +162,8 @@ bool JsonSearch::Compare(JsonFilter::Kind kind, const JsonNode& a, const JsonNod
   using enum JsonFilter::Kind;
   if (kind <= kUnequal)
     return AreEqualJson(document_, a, document_, b, /*is_strict=*/false) == (kind == kEqual);
+  if (a.kind() == b.kind() && (a.is_in_pieces() || b.is_in_pieces()))
+    return Compare(kind, document_.Whole(a), document_.Whole(b));
   if (a.kind() != b.kind() || a.has_id() || !document_.Spend((a.text.size() + b.text.size()) / 64))
     return false;
   if (kind == kMatches) return a.kind() == JsonKind::kString && Matches(a.string(), b.string());

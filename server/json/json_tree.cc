@@ -28,7 +28,8 @@ class TreeBuilder {
   static constexpr size_t max_string_size = SIZE_MAX;
   static constexpr size_t max_key_size = SIZE_MAX;
 
-  TreeBuilder(JsonTree& root, uint64_t most_bytes) : root_(root), most_bytes_(most_bytes) {}
+  TreeBuilder(JsonTree& root, uint64_t most_bytes, bool makes_pieces)
+      : root_(root), most_bytes_(most_bytes), makes_pieces_(makes_pieces) {}
 
   bool on_document_begin(Error&) { return true; }
   bool on_document_end(Error&) { return true; }
@@ -53,8 +54,18 @@ class TreeBuilder {
   bool on_object_end(size_t, Error&) { return Close(); }
   bool on_key_part(Text part, size_t, Error& error) { return AddPart(part, key_, error); }
   bool on_key(Text part, size_t, Error& error) { return AddPart(part, key_, error); }
-  bool on_string_part(Text part, size_t, Error& error) { return AddPart(part, text_, error); }
-  bool on_string(Text part, size_t, Error& error) { return AddLeaf("\"", part, error); }
+  bool on_string_part(Text part, size_t size, Error& error) {
+    if (!AddPart(part, text_, error)) return false;
+    if (IsInPieces(size)) CutPieces(JsonRules::kPieceBytes);
+    return true;
+  }
+  bool on_string(Text part, size_t size, Error& error) {
+    if (!IsInPieces(size)) return AddLeaf("\"", part, error);
+    if (!AddPart(part, text_, error)) return false;
+    CutPieces(1);
+    pieces_ = nullptr;
+    return true;
+  }
   bool on_number_part(Text part, Error& error) { return AddPart(part, text_, error); }
   bool on_int64(int64_t, Text part, Error& error) { return AddNumber(part, error); }
   bool on_uint64(uint64_t, Text part, Error& error) { return AddNumber(part, error); }
@@ -97,6 +108,19 @@ class TreeBuilder {
     if (text_.capacity() > kLongText) text_.shrink_to_fit();
     return true;
   }
+  bool IsInPieces(size_t size) const {
+    return makes_pieces_ && size > JsonRules::kLongestWholeString;
+  }
+
+  // Makes pieces of `text_` while it has at least so many bytes.
+  void CutPieces(size_t least) {
+    if (pieces_ == nullptr) pieces_ = &NextValue().emplace_array();
+    size_t at = 0;
+    for (; at + least <= text_.size(); at += JsonRules::kPieceBytes)
+      pieces_->emplace_back(kMarkOfPiece + text_.substr(at, JsonRules::kPieceBytes));
+    text_.erase(0, at);
+  }
+
   bool AddNumber(Text last_part, Error& error) {
     if (!has_only_numbers_) return AddLeaf("", last_part, error);
     (run_ += ',').append(text_).append(last_part);
@@ -126,6 +150,8 @@ class TreeBuilder {
 
   JsonTree& root_;
   uint64_t most_bytes_;
+  bool makes_pieces_;
+  boost::json::array* pieces_ = nullptr;  // of the string that is being read
   uint64_t bytes_ = 0;
   std::vector<JsonTree*> open_;
   std::string key_;
@@ -140,11 +166,11 @@ class TreeBuilder {
 
 class JsonTreeParser::Parser {
  public:
-  Parser(const JsonRules& rules, bool has_arena)
+  Parser(const JsonRules& rules, bool has_arena, bool makes_pieces)
       : tree(has_arena ? boost::json::make_shared_resource<boost::json::monotonic_resource>(4096)
                        : boost::json::storage_ptr()),
         rules_(rules),
-        parser_(OptionsOf(rules), tree, rules.most_bytes) {}
+        parser_(OptionsOf(rules), tree, rules.most_bytes, makes_pieces) {}
 
   std::expected<void, JsonError> Parse(std::string_view part, bool is_last) {
     boost::system::error_code error;
@@ -176,12 +202,12 @@ class JsonTreeParser::Parser {
 
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules) {
   constexpr size_t kShortText = 64;
-  JsonTreeParser::Parser parser(rules, json.size() > kShortText);
+  JsonTreeParser::Parser parser(rules, json.size() > kShortText, /*makes_pieces=*/false);
   return parser.Parse(json, /*is_last=*/true).transform([&] { return std::move(parser.tree); });
 }
 
 JsonTreeParser::JsonTreeParser(const JsonRules& rules)
-    : parser_(std::make_unique<Parser>(rules, /*has_arena=*/false)) {}
+    : parser_(std::make_unique<Parser>(rules, /*has_arena=*/false, rules.packs_arrays)) {}
 
 JsonTreeParser::~JsonTreeParser() = default;
 
@@ -212,6 +238,12 @@ std::string_view TextOfTree(const JsonTree& tree) {
 bool HasRuns(const JsonTree& tree) {
   const boost::json::array* const array = tree.if_array();
   return array != nullptr && !array->empty() && TextOfTree(array->front()).starts_with(',');
+}
+
+bool HasPieces(const JsonTree& tree) {
+  const boost::json::array* const array = tree.if_array();
+  return array != nullptr && !array->empty() &&
+         TextOfTree(array->front()).starts_with(kMarkOfPiece);
 }
 
 void UnpackRuns(JsonTree& tree) {

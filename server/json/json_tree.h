@@ -18,7 +18,9 @@ using JsonTree = boost::json::value;
 // Accepts any bytes. Of two members with one name, the later value counts.
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules);
 
-// The same for a text that is parsed in parts.
+// The same for a text that is parsed in parts. In its tree a long string is an array with a leaf
+// for each piece, which begins with this mark. Only JsonEditor::BeginDocument takes such a tree.
+inline constexpr char kMarkOfPiece = '+';
 class JsonTreeParser {
  public:
   // `rules` must outlive this object.
@@ -42,6 +44,7 @@ class JsonTreeParser {
 // Returns the text of a leaf, or "{" or "[".
 std::string_view TextOfTree(const JsonTree& tree);
 bool HasRuns(const JsonTree& tree);
+bool HasPieces(const JsonTree& tree);
 // Gives an array with runs a leaf for each number instead.
 void UnpackRuns(JsonTree& tree);
 // Applies a patch of RFC 7386.

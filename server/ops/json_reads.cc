@@ -35,8 +35,8 @@ void AnswerSizes(JsonCall& call, JsonKind kind) {
       call.search.Find(path).empty())
     return call.reply.Null();
   call.AnswerEach(path, kind, [&call](const JsonNode& node) {
-    call.reply.Integer(
-        static_cast<int64_t>(node.has_id() ? call.document.SizeOf(node) : node.string().size()));
+    call.reply.Integer(static_cast<int64_t>(node.has_id() ? call.document.SizeOf(node)
+                                                          : call.document.BytesOfText(node) - 1));
   });
 }
 
@@ -44,7 +44,7 @@ void ReplyLeafAsResp(JsonCall& call, const JsonNode& node) {
   if (node.kind() == JsonKind::kNull) return call.reply.Null();
   if (node.kind() == JsonKind::kBoolean)
     return call.reply.SimpleString(node.text == "true" ? "true" : "false");
-  if (node.kind() == JsonKind::kString) return call.reply.Bulk(node.string());
+  if (node.kind() == JsonKind::kString) return call.reply.Bulk(call.document.Whole(node).string());
   if (const auto integer = SignedJsonIntegerIn(node.text)) return call.reply.Integer(*integer);
   call.is_resp3() ? call.reply.Double(JsonDoubleIn(node.text)) : call.reply.Bulk(node.text);
 }
@@ -68,7 +68,7 @@ struct JsonMeasures {
   int64_t depth = 0;
 
   void Add(JsonDocument& document, const JsonNode& node) {
-    bytes += static_cast<int64_t>(node.text.size() +
+    bytes += static_cast<int64_t>(document.BytesOfText(node) +
                                   (node.is_in_run ? 1 : node.name.size() + kBesideJsonItem));
     depth = std::max<int64_t>(depth, node.depth);
     JsonNodes children;

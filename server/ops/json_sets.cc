@@ -64,7 +64,7 @@ class NestedMatches {
   // Copies the old value to `place`. Returns whether there is a match within it.
   bool Copy(const JsonNode& old, JsonTree& place) {
     if (!old.has_id()) {
-      place = old.text;
+      place = document_.Whole(old).text;
       return false;
     }
     old.is_array() ? void(place.emplace_array()) : void(place.emplace_object());

@@ -1,6 +1,6 @@
 // The items of a large document, for the slices of a JSON.SET. Its whole text is parsed before the
 // first item, since a later member replaces an earlier one of its name. Then all items are made,
-// and then they are handed out in the order of their names.
+// the tree is freed, and the items are handed out in the order of their names.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +21,8 @@ class JsonSource final : public ItemSource {
                                         cluster::ElementsChange& slice) override;
 
  private:
+  void Fail(const JsonError& error);
+
   JsonRules rules_;
   JsonTreeParser parser_{rules_};
   bool has_begun_items_ = false;
@@ -28,6 +30,7 @@ class JsonSource final : public ItemSource {
   JsonDocument document_{no_items_};
   JsonEditor editor_;
   SortedItems items_;
+  std::string error_;
 };
 
 }  // namespace cartwheel::server

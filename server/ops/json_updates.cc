@@ -157,7 +157,8 @@ void JsonStrAppend(JsonCall& call) {
   if (!call.NeedKey()) return;
   call.AnswerEach({last == 2 ? call.op.args[1] : ".", call.op.rules}, JsonKind::kString,
                   [&](const JsonNode& node) {
-                    const std::string text = std::string(node.text).append(more, 1);
+                    const std::string text =
+                        std::string(call.document.Whole(node).text).append(more, 1);
                     call.editor().ReplaceWithLeaf(node, text);
                     call.reply.Integer(std::ssize(text) - 1);
                   });

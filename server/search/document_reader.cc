@@ -182,7 +182,10 @@ OrError<> DocumentReader::AddJson(const IndexField& field, const JsonNode& node,
     return AddJsonVector(field.vector, node, out);
   if (kind == JsonKind::kBoolean && field.type == kTag) return AddText(field, node.text, out);
   if (kind == JsonKind::kString && field.type != kNumeric && field.type != kVector)
-    return AddText(field, node.string(), out);
+    return AddText(
+        field,
+        node.is_in_pieces() ? converted_.emplace_front(json_->Whole(node).string()) : node.string(),
+        out);
   if (kind != JsonKind::kNumber || field.type != kNumeric) {
     return std::unexpected(fmt::format("Invalid JSON type for a {} field",
                                        IndexField::kTypeNames[std::to_underlying(field.type)]));
@@ -222,7 +225,7 @@ SearchValue DocumentReader::Show(const FieldPath& path, bool as_numbers) {
   switch (node.kind()) {
     case JsonKind::kNull: return SearchValue::Null{};
     case JsonKind::kBoolean: return node.text[0] == 't' ? 1.0 : 0.0;
-    case JsonKind::kString: return std::string(node.string());
+    case JsonKind::kString: return std::string(json_->Whole(node).string());
     case JsonKind::kNumber:
       if (as_numbers) return JsonDoubleIn(node.text);
       [[fallthrough]];

@@ -148,6 +148,77 @@ TEST_F(JsonSlices, ConditionsAndTheExpiryHoldAndAClientMayLeave) {
   EXPECT_EQ(redis_.Run("client", "EXPIRETIME j"), "(integer) 4000000000");
 }
 
+// No two of its pieces are equal, and their borders fall within characters and escapes.
+std::string LongString() {
+  std::string json = "\"";
+  for (size_t i = 0; json.size() < 1'300'000; ++i) json += fmt::format(R"({}é\n{{[)", i);
+  return json + '"';
+}
+
+class StringInPieces : public testing::TestWithParam<bool> {
+ protected:
+  StringInPieces() {
+    const std::string document = R"({"n":1,"s":)" + json_ + '}';
+    if (const bool is_sliced = GetParam(); is_sliced) {
+      EXPECT_EQ(Call({"JSON.SET", "j", "$", document}).text, "OK");
+    } else {
+      Call({"JSON.SET", "j", "$", R"({"n":1})"});
+      EXPECT_EQ(Call({"JSON.SET", "j", "$.s", json_}).text, "OK");
+    }
+  }
+
+  resp::Reply Call(const std::vector<std::string>& words) {
+    redis_.Receive("client", Request(words));
+    for (int turn = 0; turn < 1000; ++turn) {
+      redis_.Advance(100);
+      if (auto replies = redis_.TakeReplies("client"); !replies.empty()) return replies.front();
+    }
+    return {.text = "(no reply)"};
+  }
+  int64_t StoredBytes() { return Call({"MEMORY", "USAGE", "j"}).integer; }
+
+  ServerTester redis_;
+  const std::string json_ = LongString();
+  const int64_t size_ = std::ssize(json_) - 2 - std::ranges::count(json_, '\\');
+};
+
+TEST_P(StringInPieces, EachCommandSeesAString) {
+  EXPECT_TRUE(Call({"JSON.GET", "j"}).text == R"({"n":1,"s":)" + json_ + '}');
+  EXPECT_EQ(Call({"JSON.TYPE", "j", ".s"}).text, "string");
+  EXPECT_EQ(Call({"JSON.STRLEN", "j", ".s"}).integer, size_);
+  EXPECT_EQ(std::ssize(Call({"JSON.RESP", "j", ".s"}).text), size_);
+  EXPECT_GT(Call({"JSON.DEBUG", "MEMORY", "j", ".s"}).integer, size_);
+  EXPECT_EQ(Call({"JSON.GET", "j", "$.s.*"}).text + Call({"JSON.GET", "j", "$.s[0]"}).text, "[][]");
+  EXPECT_EQ(Call({"JSON.STRAPPEND", "j", ".s", R"("end")"}).integer, size_ + 3);
+  EXPECT_EQ(
+      Call({"JSON.STRLEN", "j", R"($[?(@ =~ "^0.*" && @ > "0" && @ == $.s)])"}).elements.size(),
+      1U);
+  Call({"JSON.SET", "j", "$.list", "[1," + json_ + ']'});
+  EXPECT_EQ(Call({"JSON.ARRINDEX", "j", ".list", json_}).integer, 1);
+  EXPECT_TRUE(Call({"JSON.ARRPOP", "j", ".list"}).text == json_);
+  Call({"RESTORE", "copy", "0", Call({"DUMP", "j"}).text});
+  EXPECT_TRUE(Call({"JSON.GET", "copy"}).text == Call({"JSON.GET", "j"}).text);
+}
+
+TEST_P(StringInPieces, NoItemIsLongAndThePiecesGoWithTheString) {
+  const cluster::KeyRef ref{0, "j"};
+  EXPECT_GT(
+      redis_.server().parts().replica.pages().Find(ref)->directory.ItemsOf(cluster::Type::kJson),
+      15U);
+  ASSERT_GT(StoredBytes(), size_);
+  EXPECT_EQ(Call({"JSON.SET", "j", "$.s", "2"}).text, "OK");
+  EXPECT_EQ(Call({"JSON.GET", "j"}).text, R"({"n":1,"s":2})");
+  EXPECT_LT(StoredBytes(), 10'000);
+}
+
+TEST_P(StringInPieces, AnIndexReadsAllOfIt) {
+  Call({"JSON.STRAPPEND", "j", ".s", R"(" last")"});
+  Call({"FT.CREATE", "i", "ON", "JSON", "SCHEMA", "$.s", "AS", "s", "TEXT"});
+  EXPECT_EQ(Call({"FT.SEARCH", "i", "last", "NOCONTENT"}).elements.at(0).integer, 1);
+}
+
+INSTANTIATE_TEST_SUITE_P(SlicedOrNot, StringInPieces, testing::Bool());
+
 TEST(JsonSlicesInACluster, EachNodeShowsTheOldDocumentOrTheNewOneAndAPipelineKeepsItsOrder) {
   for (const size_t nodes : {3, 5}) {
     ClusterTester cluster(nodes, {}, WithPagesOf(kPageBytes));

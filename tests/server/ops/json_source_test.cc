@@ -27,5 +27,20 @@ TEST(JsonSource, ItemsComeInTheOrderOfTheirNamesAcrossSlices) {
   EXPECT_TRUE(std::ranges::is_sorted(names));
 }
 
+TEST(JsonSource, ADocumentThatIsRefusedIsFreedInSlicesToo) {
+  std::string text = "[";
+  for (int i = 0; i < 20'000; ++i) text += R"({"a":[1]},)";
+  JsonSource source(text, {}, cluster::kNoExpiry, 1);
+  int slices_behind_text = 0;
+  cluster::ElementsChange slice;
+  std::expected<bool, std::string> goes_on = true;
+  for (; goes_on.value_or(false); slices_behind_text += source.unread.empty() ? 1 : 0)
+    goes_on = source.Next(1024, 0, slice);
+  ASSERT_FALSE(goes_on.has_value());
+  EXPECT_TRUE(goes_on.error().contains("at byte 200002")) << goes_on.error();
+  EXPECT_GT(slices_behind_text, 500);
+  EXPECT_TRUE(slice.puts.empty());
+}
+
 }  // namespace
 }  // namespace cartwheel::server::json_source_test
