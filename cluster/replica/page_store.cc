@@ -541,7 +541,9 @@ void PageStore::Sweep(const std::string& store_key) {
       ranges.pop_back();
       continue;
     }
-    if (left-- == 0) return;
+    if (left == 0) return;
+    left -=
+        std::clamp<size_t>(next->bytes / (4 * page_bytes_), 1, left);  // a long item counts more
     const PageRange range = next->range;
     SweepPage(*large, range);
     range.last < ranges.back().last ? void(ranges.back().first = range.last.next())

@@ -33,7 +33,6 @@ void JsonEditor::BeginDocument(JsonTree& tree, size_t slice_bytes) {
 }
 
 void JsonEditor::WriteMore() {
-  bytes_.reserve(slice_bytes_ + slice_bytes_ / 8);  // they are kept, so they must not double
   for (const Within& within : std::exchange(unwritten_, {})) WriteWithin(within);
 }
 
@@ -46,7 +45,8 @@ bool JsonEditor::FreeIds(size_t bytes) {
 
 void JsonEditor::MoveItemsTo(SortedItems& items) {
   SortEdits();
-  items.Add(std::exchange(bytes_, {}), {edits_.begin(), edits_.end()});
+  items.Add(bytes_, {edits_.data(), edits_.size()});
+  bytes_.clear();
   edits_.clear();
 }
 
@@ -217,6 +217,7 @@ void JsonEditor::Write(std::string_view name, uint64_t ordinal, const JsonTree& 
                        Purpose purpose) {
   if (depth > rules_.most_depth) document_.Fail(JsonError::TooDeep(rules_));
   if (!document_.ok()) return;
+  if (TextOfTree(tree).starts_with(kMarkOfFolded)) Unfold(const_cast<JsonTree&>(tree));
   if (tree.is_string()) return WriteLeaf(name, ordinal, TextOfTree(tree));
   if (HasPieces(tree)) return WriteWithin({&tree, BeginPieces(name, ordinal), 0, depth, purpose});
   const bool has_path = tree.is_object() && purpose != Purpose::kElement;

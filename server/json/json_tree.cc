@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/base/byte_fields.h"
 #include "server/json/json_item.h"
 
 namespace cartwheel::server {
@@ -15,6 +16,36 @@ namespace {
 
 void AppendNumbersOfRun(std::string_view run, boost::json::array& array) {
   for (TakeFirstNumber(run); !run.empty();) array.emplace_back(TakeFirstNumber(run));
+}
+
+// A value is its first byte, and then its text, or the number of its values and those. A member has
+// its name before it.
+void AppendFolded(const JsonTree& tree, cluster::ByteWriter& out) {
+  if (const auto* const object = tree.if_object()) {
+    out.U8('{').Varint(object->size());
+    for (const auto& member : *object) AppendFolded(member.value(), out.Bytes(member.key()));
+  } else if (const auto* const array = tree.if_array()) {
+    out.U8('[').Varint(array->size());
+    for (const JsonTree& element : *array) AppendFolded(element, out);
+  } else {
+    out.U8('"').Bytes(TextOfTree(tree));
+  }
+}
+
+void TakeFolded(cluster::ByteReader& in, JsonTree& tree) {
+  const uint8_t kind = in.U8();
+  if (kind == '"') return void(tree = in.Bytes());
+  const uint64_t size = in.Varint();
+  if (kind == '[') {
+    tree.emplace_array().resize(size);
+    for (JsonTree& element : tree.get_array()) TakeFolded(in, element);
+    return;
+  }
+  tree.emplace_object().reserve(size);
+  for (uint64_t i = 0; i < size; ++i) {
+    JsonTree& member = tree.get_object()[in.Bytes()];
+    TakeFolded(in, member);
+  }
 }
 
 // The names are those that boost::json::basic_parser calls.
@@ -28,20 +59,23 @@ class TreeBuilder {
   static constexpr size_t max_string_size = SIZE_MAX;
   static constexpr size_t max_key_size = SIZE_MAX;
 
-  TreeBuilder(JsonTree& root, uint64_t most_bytes, bool makes_pieces)
-      : root_(root), most_bytes_(most_bytes), makes_pieces_(makes_pieces) {}
+  TreeBuilder(JsonTree& root, const JsonRules& rules, bool is_in_parts)
+      : root_(root),
+        most_bytes_(rules.most_bytes),
+        folds_(is_in_parts),
+        makes_pieces_(is_in_parts && rules.packs_arrays) {}
 
   bool on_document_begin(Error&) { return true; }
   bool on_document_end(Error&) { return true; }
   bool on_comment_part(Text, Error&) { return true; }
   bool on_comment(Text, Error&) { return true; }
   bool on_array_begin(Error& error) {
-    open_.emplace_back(&NextValue())->emplace_array();
+    Open().emplace_array();
     has_only_numbers_ = true;
     return Count(kOfContainer, error);
   }
   bool on_object_begin(Error& error) {
-    open_.emplace_back(&NextValue())->emplace_object();
+    Open().emplace_object();
     return Count(kOfContainer, error);
   }
   bool on_array_end(size_t size, Error& error) {
@@ -91,10 +125,33 @@ class TreeBuilder {
     key_.clear();
     return member;
   }
+  JsonTree& Open() {
+    JsonTree& value = NextValue();
+    open_.push_back(&value);
+    if (folds_) opened_at_.push_back(bytes_);
+    return value;
+  }
+
   bool Close() {
+    if (folds_) FoldIfWorthwhile();
     open_.pop_back();
     return true;
   }
+
+  // A value that is one of the first in its parent waits to be folded with that.
+  void FoldIfWorthwhile() {
+    constexpr uint64_t kLeastOfParent = 4UL << 10;
+    constexpr uint64_t kMostFolded = 256UL << 10;
+    const uint64_t bytes = bytes_ - opened_at_.back();
+    opened_at_.pop_back();
+    if (opened_at_.empty() || bytes > kMostFolded || bytes_ - opened_at_.back() < kLeastOfParent)
+      return;
+    folded_.assign(1, kMarkOfFolded);
+    cluster::ByteWriter out(folded_);
+    AppendFolded(*open_.back(), out);
+    *open_.back() = std::string_view(folded_);
+  }
+
   bool AddPart(Text part, std::string& whole, Error& error) {
     whole += part;
     return Count(part.size(), error);
@@ -150,10 +207,13 @@ class TreeBuilder {
 
   JsonTree& root_;
   uint64_t most_bytes_;
+  bool folds_;
   bool makes_pieces_;
   boost::json::array* pieces_ = nullptr;  // of the string that is being read
   uint64_t bytes_ = 0;
   std::vector<JsonTree*> open_;
+  std::vector<uint64_t> opened_at_;  // `bytes_` at the beginning of each of these, if it folds
+  std::string folded_;               // scratch, reused
   std::string key_;
   std::string text_;
   bool has_only_numbers_ = false;  // the innermost value is an array that has got nothing else
@@ -166,11 +226,11 @@ class TreeBuilder {
 
 class JsonTreeParser::Parser {
  public:
-  Parser(const JsonRules& rules, bool has_arena, bool makes_pieces)
+  Parser(const JsonRules& rules, bool has_arena, bool is_in_parts)
       : tree(has_arena ? boost::json::make_shared_resource<boost::json::monotonic_resource>(4096)
                        : boost::json::storage_ptr()),
         rules_(rules),
-        parser_(OptionsOf(rules), tree, rules.most_bytes, makes_pieces) {}
+        parser_(OptionsOf(rules), tree, rules, is_in_parts) {}
 
   std::expected<void, JsonError> Parse(std::string_view part, bool is_last) {
     boost::system::error_code error;
@@ -202,12 +262,12 @@ class JsonTreeParser::Parser {
 
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules) {
   constexpr size_t kShortText = 64;
-  JsonTreeParser::Parser parser(rules, json.size() > kShortText, /*makes_pieces=*/false);
+  JsonTreeParser::Parser parser(rules, json.size() > kShortText, /*is_in_parts=*/false);
   return parser.Parse(json, /*is_last=*/true).transform([&] { return std::move(parser.tree); });
 }
 
 JsonTreeParser::JsonTreeParser(const JsonRules& rules)
-    : parser_(std::make_unique<Parser>(rules, /*has_arena=*/false, rules.packs_arrays)) {}
+    : parser_(std::make_unique<Parser>(rules, /*has_arena=*/false, /*is_in_parts=*/true)) {}
 
 JsonTreeParser::~JsonTreeParser() = default;
 
@@ -244,6 +304,12 @@ bool HasPieces(const JsonTree& tree) {
   const boost::json::array* const array = tree.if_array();
   return array != nullptr && !array->empty() &&
          TextOfTree(array->front()).starts_with(kMarkOfPiece);
+}
+
+void Unfold(JsonTree& leaf) {
+  const JsonTree folded = std::move(leaf);
+  cluster::ByteReader in(TextOfTree(folded).substr(1));
+  TakeFolded(in, leaf);
 }
 
 void UnpackRuns(JsonTree& tree) {

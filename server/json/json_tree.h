@@ -18,9 +18,12 @@ using JsonTree = boost::json::value;
 // Accepts any bytes. Of two members with one name, the later value counts.
 std::expected<JsonTree, JsonError> ParseJsonTree(std::string_view json, const JsonRules& rules);
 
-// The same for a text that is parsed in parts. In its tree a long string is an array with a leaf
-// for each piece, which begins with this mark. Only JsonEditor::BeginDocument takes such a tree.
+// The same for a text that is parsed in parts. Only JsonEditor::BeginDocument takes its tree, which
+// has two more forms. A long string is an array with a leaf for each piece, which begins with the
+// first mark. A small object or array within a large one is *folded* into a leaf that begins with
+// the second, since as a tree it would take five times its text.
 inline constexpr char kMarkOfPiece = '+';
+inline constexpr char kMarkOfFolded = '#';
 class JsonTreeParser {
  public:
   // `rules` must outlive this object.
@@ -45,6 +48,8 @@ class JsonTreeParser {
 std::string_view TextOfTree(const JsonTree& tree);
 bool HasRuns(const JsonTree& tree);
 bool HasPieces(const JsonTree& tree);
+// Makes a tree of a folded leaf again.
+void Unfold(JsonTree& leaf);
 // Gives an array with runs a leaf for each number instead.
 void UnpackRuns(JsonTree& tree);
 // Applies a patch of RFC 7386.

@@ -4,10 +4,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <forward_list>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "cluster/base/byte_fields.h"
 #include "cluster/record/elements_change.h"
 
 namespace cartwheel::server {
@@ -27,17 +30,18 @@ struct ItemInText {
 class SortedItems {
  public:
   // `items` are in the order of their names.
-  void Add(std::string text, std::vector<ItemInText> items);
+  void Add(std::string_view text, std::span<const ItemInText> items);
   // Moves the first items, of about so many bytes, to the change.
   void MoveTo(cluster::ElementsChange& change, size_t bytes);
   bool empty() const { return runs_.empty(); }
 
  private:
+  // Its items lie in small blocks, so that their memory goes as that of the document grows.
   struct Run {
-    std::string text;
-    std::vector<ItemInText> items;  // the first one is at the back
+    std::string_view first_name() const { return cluster::ByteReader(rest).Bytes(); }
 
-    std::string_view first_name() const { return items.back().NameIn(text); }
+    std::forward_list<std::string> blocks;  // for each item: bytes name, bytes value
+    std::string_view rest;                  // of the first block
   };
 
   std::vector<Run> runs_;  // a heap, with the smallest first name on top

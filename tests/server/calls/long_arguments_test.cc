@@ -33,7 +33,10 @@ class LongCommands : public testing::Test {
     cluster_.at(1).Receive("long", request.substr(0, 100));
     cluster_.at(1).Receive("long", request.substr(100));
     cluster_.bytes_between_nodes = 0;
-    cluster_.Advance(10'000);
+    for (int turn = 0; turn < 3; ++turn) {
+      cluster_.at(1).server().Tick(cluster_.at(1).now());
+      cluster_.Settle();
+    }
     ASSERT_GT(cluster_.bytes_between_nodes, 100'000U);
     ASSERT_LT(cluster_.bytes_between_nodes, a_.size());
   }

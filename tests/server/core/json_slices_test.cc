@@ -117,6 +117,22 @@ TEST(JsonTreeParser, APartMayEndAnywhereInALongString) {
   }
 }
 
+TEST_F(JsonSlices, ValuesThatAreFoldedMeanwhileStayAsTheyAre) {
+  std::string json = R"({"twice":[1])";
+  for (uint64_t seed = 0; seed < 20; ++seed)
+    json += fmt::format(R"(,"{}":{})", seed, LongJson(seed));
+  json += R"(,"empty":[{},[],""],"twice":{"a":"#"}})";
+  redis_.Receive("writer", Request({"JSON.SET", "j", "$", json}));
+  std::string reply;
+  for (int round = 0; round < 100 && reply.empty(); ++round) reply = Await("writer");
+  EXPECT_EQ(reply, "+OK\r\n");
+  ServerTester whole;
+  whole.Send("client", "JSON.SET j $ {}");
+  whole.SendArgs("client", {"JSON.SET", "j", "$.it", json});
+  EXPECT_TRUE(redis_.Send("client", "JSON.GET j").text ==
+              whole.Send("client", "JSON.GET j .it").text);
+}
+
 TEST_F(JsonSlices, AFlushAtAnyStepComesBeforeOrAfterIt) {
   for (const int64_t after_us : {0, 3, 30}) {
     redis_.Run("client", "JSON.SET j $ [1]");

@@ -19,7 +19,7 @@ void AddRun(std::vector<std::string> names, SortedItems& sorted) {
     items.push_back({text.size(), bytes, 2 * bytes});
     text.append(name).append(name).append(name);
   }
-  sorted.Add(std::move(text), std::move(items));
+  sorted.Add(text, items);
 }
 
 TEST(SortedItems, GivesTheItemsOfAllRunsInOrderAndInSlices) {

@@ -38,7 +38,7 @@ TEST(JsonSource, ADocumentThatIsRefusedIsFreedInSlicesToo) {
     goes_on = source.Next(1024, 0, slice);
   ASSERT_FALSE(goes_on.has_value());
   EXPECT_TRUE(goes_on.error().contains("at byte 200002")) << goes_on.error();
-  EXPECT_GT(slices_behind_text, 500);
+  EXPECT_GT(slices_behind_text, 200);
   EXPECT_TRUE(slice.puts.empty());
 }
 

@@ -96,7 +96,7 @@ TEST(Scores, EachScorerHasItsOwnFormula) {
 
 TEST_F(Queries, FirstValueWithoutAnOrderIsThatOfTheOldestWrite) {
   const std::string first =
-      "FT.AGGREGATE i @price:[0 99] GROUPBY 0 REDUCE FIRST_VALUE 1 @title AS it";
+      "FT.AGGREGATE i '@price:[0 99]' GROUPBY 0 REDUCE FIRST_VALUE 1 @title AS it";
   EXPECT_EQ(Say(first), R"([1 ["it" "Running shoes"]])");
   Say("HSET a price 81");
   EXPECT_EQ(Say(first), R"([1 ["it" "Quick bread"]])");

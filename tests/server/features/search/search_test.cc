@@ -21,7 +21,10 @@ constexpr const char* kCreate = "FT.CREATE i PREFIX 1 doc: SCHEMA n NUMERIC tag 
 
 class SearchAlone : public testing::Test, protected SearchTester {
  protected:
-  SearchAlone() { Say(kCreate); }
+  SearchAlone() {
+    Say(kCreate);
+    Rest();
+  }
 
   void Fill(int count) {
     for (int i = 0; i < count; ++i) Say(fmt::format("HSET doc:{0} n {0} tag t{0}", i));
