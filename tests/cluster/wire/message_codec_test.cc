@@ -137,7 +137,7 @@ Message WithoutItsEnd(Message message) {
     return message;
   if (auto* const forward = std::get_if<Forward>(&message)) {
     const bool had_place = std::exchange(forward->place, {}).line != 0;
-    if (had_place) return message;
+    if (had_place || std::exchange(forward->parts, 0) != 0) return message;
     forward->follows = false;
     forward->stamp = {};
     forward->user.reset();
