@@ -38,22 +38,19 @@ JsonName PackedArray::NameOfHole(JsonId array, uint64_t index) {
 
 // ---- where the items are
 
+// Looks at neighbouring items one after the other, so that few pages are loaded.
 PackedArray::PackedArray(JsonItems& items, JsonId id) : items_(items), id_(id) {
   const uint64_t first = items.CountBefore(JsonName(id).get(), /*with_equal=*/true);
   const uint64_t end = std::max(first, items.CountBefore(JsonName(id + 1).get()));
   end_run_ = first_element_ = end;
-  auto last = first < end ? items.At(end - 1) : std::nullopt;
-  if (last && !IndexInName(last->name, kOfRun)) {
-    end_run_ = std::clamp(items.CountBefore(NameOfHole(id, 0).get()), first, end);
-    first_element_ = std::clamp(items.CountBefore(JsonName(id, "\1").get()), end_run_, end);
-    last = first < end_run_ ? items.At(end_run_ - 1) : std::nullopt;
+  const auto last = first < end ? items.At(end - 1) : std::nullopt;
+  if (!last || IndexInName(last->name, kOfRun)) {
+    FindRuns(first, last);
+    return;
   }
-  elements_ = end - first_element_;
-  FindRuns(first, last);
-  if (end_run_ == first_element_) return;
-  first_hole_ = items.CountBefore(NameOfHole(id, first_index_).get());
-  const uint64_t end_hole = items.CountBefore(NameOfHole(id, end_index_).get());
-  holes_ = std::min(end_hole - std::min(first_hole_, end_hole), end_index_ - first_index_);
+  end_run_ = std::clamp(items.CountBefore(NameOfHole(id, 0).get()), first, end);
+  FindRuns(first, first < end_run_ ? items.At(end_run_ - 1) : std::nullopt);
+  FindHolesAndElements(end);
 }
 
 // The indexes span no more runs than there are, so that no walk takes longer than its items.
@@ -65,8 +62,32 @@ void PackedArray::FindRuns(uint64_t first_run, const std::optional<cluster::Item
   end_index_ = *of_last + std::min(commas + 1, kNumbersInRun);
 }
 
+void PackedArray::FindHolesAndElements(uint64_t end) {
+  const auto is_hole_at_front = [this](uint64_t rank) {
+    const auto hole = items_.At(rank);
+    return hole && IndexInName(hole->name, kOfHole) == first_index_ + rank - end_run_;
+  };
+  const bool begins_with_hole = is_hole_at_front(end_run_);
+  first_element_ = std::clamp(items_.CountBefore(JsonName(id_, "\1").get()), end_run_, end);
+  elements_ = end - first_element_;
+  first_hole_ = end_run_;
+  uint64_t end_hole = first_element_;
+  has_holes_among_numbers_ =
+      first_hole_ < end_hole && !(begins_with_hole && is_hole_at_front(end_hole - 1));
+  if (elements_ > 0 && first_index_ < end_index_) {
+    const auto element = items_.At(first_element_);
+    has_elements_among_numbers_ =
+        element && element->name < JsonName(id_, JsonPositions(end_index_ - 1).Next()).get();
+  }
+  if (has_holes_among_numbers_) {
+    first_hole_ = items_.CountBefore(NameOfHole(id_, first_index_).get());
+    end_hole = items_.CountBefore(NameOfHole(id_, end_index_).get());
+  }
+  holes_ = std::min(end_hole - std::min(first_hole_, end_hole), end_index_ - first_index_);
+}
+
 uint64_t PackedArray::HolesBefore(uint64_t index) {
-  if (holes_ == 0) return 0;
+  if (holes_ == 0 || !has_holes_among_numbers_) return std::min(holes_, index - first_index_);
   if (last_border_ && last_border_->index == index) return last_border_->holes;
   const uint64_t rank = items_.CountBefore(NameOfHole(id_, index).get());
   return std::min({rank - std::min(rank, first_hole_), holes_, index - first_index_});
@@ -95,7 +116,8 @@ uint64_t PackedArray::NumbersBefore(const Border& border) const {
 PackedArray::Border PackedArray::BorderAt(uint64_t index) {
   if (last_border_ && last_border_->index == index) return *last_border_;
   uint64_t rank = first_element_;
-  if (elements_ > 0) rank = items_.CountBefore(JsonName(id_, JsonPositions(index).Next()).get());
+  if (has_elements_among_numbers_)
+    rank = items_.CountBefore(JsonName(id_, JsonPositions(index).Next()).get());
   return last_border_.emplace(index, HolesBefore(index),
                               std::min(rank - std::min(rank, first_element_), elements_));
 }
@@ -128,7 +150,8 @@ uint64_t PackedArray::Slice(uint64_t first, uint64_t end, int depth, JsonNodes& 
   const Border to = BorderBehind(end, from.index + end - first);
   uint64_t first_index = from.index;
   // The value behind a long stretch of holes must cost no more than another one.
-  if (to.holes > from.holes + kNumbersInRun && to.index > from.index) {
+  const uint64_t short_stretch = has_holes_among_numbers_ ? kNumbersInRun : 0;
+  if (to.holes > from.holes + short_stretch && to.index > from.index) {
     const auto indexes = std::views::iota(from.index, to.index);
     const auto shown = std::ranges::partition_point(indexes, [&](uint64_t index) {
       return HolesBefore(index + 1) - from.holes == index + 1 - from.index;

@@ -54,6 +54,7 @@ class PackedArray {
   };
 
   void FindRuns(uint64_t first_run, const std::optional<cluster::Item>& last);
+  void FindHolesAndElements(uint64_t end);
   uint64_t HolesBefore(uint64_t index);
   uint64_t NumbersBefore(const Border& border) const;
   Border BorderAt(uint64_t index);
@@ -71,6 +72,9 @@ class PackedArray {
   uint64_t first_element_ = 0;
   uint64_t holes_ = 0;  // of numbers in the runs
   uint64_t elements_ = 0;
+  // A queue has all holes at its front, and all elements behind its runs. It needs no search.
+  bool has_holes_among_numbers_ = false;
+  bool has_elements_among_numbers_ = false;
   std::optional<Border> last_border_;
   std::map<uint64_t, std::string> names_;  // for each run that was read, those of its numbers
 };

@@ -111,6 +111,21 @@ TEST(JsonPackedModel, AnArrayChangesAsAPlainOneDoes) {
   }
 }
 
+TEST_F(JsonPacked, AQueuePassesThroughItsRunsAndOnToItsElements) {
+  Texts values = Numbers(300);
+  Say(0, "JSON.SET j $ " + ArrayOf(values));
+  for (int step = 0; step < 320; ++step) {
+    SCOPED_TRACE(step);
+    ASSERT_EQ(Text("JSON.ARRPOP j . 0"), values.front());
+    values.erase(values.begin());
+    values.push_back(std::to_string(step));
+    ASSERT_EQ(Say(2, "JSON.ARRAPPEND j . " + values.back()), "300");
+    ASSERT_EQ(Text("JSON.GET j $[0:3]"), ArrayOf(std::span(values).first(3)));
+    ASSERT_EQ(Text("JSON.GET j $[-3:]"), ArrayOf(std::span(values).last(3)));
+  }
+  EXPECT_EQ(Text("JSON.GET j"), ArrayOf(values));
+}
+
 TEST_F(JsonPacked, AVectorTakesLittleMoreThanItsTextAlsoAfterARestore) {
   Random random(1);
   for (const int digits : {3, 6, 17}) {
