@@ -6,6 +6,7 @@
 
 #include <lua.hpp>
 
+#include "server/script/json_order.h"
 #include "server/script/json_size.h"
 #include "server/script/lua_51.h"
 #include "server/script/lua_libraries.h"
@@ -102,6 +103,7 @@ constexpr luaL_Reg kSandboxFunctions[] = {
      }},
     {"random", Random},
     {"randomseed", RandomSeed},
+    {"sorting", MakeSortingEncoder},
     {"settings_changed",
      [](lua_State* lua) {
        Interpreter::Of(lua).SettingsChanged();

@@ -114,10 +114,12 @@ class MessagePacker {
     }
     lua_pushnil(lua_);
     while (lua_next(lua_, -2) != 0) {
+      out_.BeginEntry();
       lua_pushvalue(lua_, -2);
       Pack(depth + 1);  // the key
       Pack(depth + 1);
     }
+    out_.SortEntries(fields);  // the order of a table differs between nodes
   }
 
   // Whether the keys are the numbers from 1 to the number of fields.

@@ -80,6 +80,7 @@ void LuaRun::End(Step last) {
   for (std::string* text : {&reply, &scratch}) {
     if (text->capacity() > kKeptBytes) std::string().swap(*text);
   }
+  if (offsets.capacity() * sizeof(size_t) > kKeptBytes) std::vector<size_t>().swap(offsets);
   host_ = nullptr;
   paused_ = false;
   overdue_ = false;

@@ -76,6 +76,7 @@ class LuaRun {
   std::vector<std::string_view> words;
   std::string reply;
   std::string scratch;
+  std::vector<size_t> offsets;  // into `scratch`
 
  private:
   static void OnTick(lua_State* lua, lua_Debug* frame);

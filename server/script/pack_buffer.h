@@ -2,10 +2,13 @@
 // their memory is kept for the next call.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <lua.hpp>
 
@@ -41,8 +44,12 @@ class PackGuard {
 class PackBuffer {
  public:
   explicit PackBuffer(lua_State* lua)
-      : lua_(lua), guard_(lua), bytes_(Interpreter::Of(lua).run().scratch) {
+      : lua_(lua),
+        guard_(lua),
+        bytes_(Interpreter::Of(lua).run().scratch),
+        entries_(Interpreter::Of(lua).run().offsets) {
     bytes_.clear();
+    entries_.clear();
   }
 
   size_t size() const { return bytes_.size(); }
@@ -64,6 +71,25 @@ class PackBuffer {
     }
   }
 
+  // An entry reaches to the next one. SortEntries ends the last `count`, and sorts them by their
+  // bytes.
+  void BeginEntry() { entries_.push_back(bytes_.size()); }
+  void SortEntries(size_t count) {
+    const std::span begins = std::span(entries_).last(count);
+    if (count > 1) {
+      const std::string unsorted = bytes_.substr(begins[0]);
+      std::vector<std::string_view> entries(count);
+      for (size_t i = 0; i < count; ++i) {
+        const size_t end = i + 1 < count ? begins[i + 1] : bytes_.size();
+        entries[i] = std::string_view(unsorted).substr(begins[i] - begins[0], end - begins[i]);
+      }
+      std::ranges::sort(entries);
+      bytes_.resize(begins[0]);
+      for (const std::string_view entry : entries) bytes_ += entry;
+    }
+    entries_.resize(entries_.size() - count);
+  }
+
   // Pushes them as a string. Returns the number of results for Lua.
   int Push() const {
     lua_pushlstring(lua_, bytes_.data(), bytes_.size());
@@ -74,6 +100,7 @@ class PackBuffer {
   lua_State* lua_;
   PackGuard guard_;
   std::string& bytes_;
+  std::vector<size_t>& entries_;
 };
 
 }  // namespace cartwheel::server

@@ -212,7 +212,7 @@ end
 -- buffer, which is kept while scripts run.
 
 local json = native.cjson
-local encode, keep_buffer = json.encode, json.encode_keep_buffer
+local encode, keep_buffer = native.sorting(json.encode), json.encode_keep_buffer
 local max_depth, sparse_array = json.encode_max_depth, json.encode_sparse_array
 function json.encode(...)
   native.check_size((...), max_depth(), sparse_array())

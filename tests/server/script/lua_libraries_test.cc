@@ -151,6 +151,16 @@ TEST(Json, EncodesAndDecodes) {
   });
 }
 
+TEST(LuaLibraries, EncodeTheNamesOfATableInOneOrder) {
+  ExpectTrue({
+      R"(cjson.encode({e = 5, b = {{z = {}, y = '},"'}, 1}, d = 4, a = '\\', c = {q = 1, p = 2}})
+           == [[{"a":"\\","b":[{"y":"},\"","z":{}},1],"c":{"p":2,"q":1},"d":4,"e":5}]])",
+      R"(cjson.encode({'{', ','}) == '["{",","]')",
+      R"(cmsgpack.pack({d = 4, c = {z = 1, y = 2}, e = 5, a = 1, b = 2})
+           == '\133\161a\1\161b\2\161c\130\161y\2\161z\1\161d\4\161e\5')",
+  });
+}
+
 TEST(Bit, WorksOn32Bits) {
   ExpectTrue({"bit.band(7, 3) == 3", "bit.tohex(255) == '000000ff'", "bit.bnot(0) == -1"});
 }
