@@ -14,6 +14,7 @@
 #include "server/ops/redis_dump.h"
 #include "server/text/file.h"
 #include "server/text/iso_time.h"
+#include "server/text/log.h"
 #include "storage/durable_engine.h"
 #include "storage/posix_file.h"
 
@@ -147,6 +148,7 @@ OrError<uint64_t> ExtractRdbFile(const Extraction& from, const EncodingLimits& l
   if (!extracted) return std::unexpected(extracted.error());
   rdb->End();
   if (!WriteAll(file.get(), rdb->Take()) || fsync(file.get()) != 0) return FailureAt(path);
+  if (const std::string dropped = rdb->DescribeDropped(); !dropped.empty()) LogWarning(dropped);
   return rdb->keys();
 }
 

@@ -137,6 +137,8 @@ void Exporter::End(Job& job, const std::string& error, Now now) {
   error.empty() ? LogNotice(fmt::format("exported {} keys to {}", job.rdb.keys(),
                                         job.file ? config_.rdb_file : "a client"))
                 : LogWarning("the export has failed: " + error);
+  if (const std::string dropped = job.rdb.DescribeDropped(); error.empty() && !dropped.empty())
+    LogWarning(dropped);
   if (job.file) {
     save_error_ = error;
     if (error.empty()) saved_unix_ms_ = now.unix_ms();

@@ -1,6 +1,9 @@
 #include "server/features/transfer/rdb_writer.h"
 
+#include <algorithm>
 #include <utility>
+
+#include <fmt/format.h>
 
 #include "cluster/base/stored_name.h"
 #include "cluster/record/pages.h"
@@ -14,6 +17,20 @@
 #include "server/text/crc64.h"
 
 namespace cartwheel::server {
+namespace {
+
+bool HidesSiblings(const cluster::Container& container, int64_t time_ms) {
+  if (container.versions.size() < 2 || cluster::HasSiblingsThatUnite(container, time_ms))
+    return false;
+  const cluster::Version* first = nullptr;
+  return std::ranges::any_of(container.versions, [&](const cluster::Version& version) {
+    if (cluster::IsExpired(version.expire_at, time_ms)) return false;
+    if (first == nullptr) first = &version;
+    return version.value_dot != first->value_dot;
+  });
+}
+
+}  // namespace
 
 RdbWriter::RdbWriter(Options options, std::string_view functions) : options_(std::move(options)) {
   const bool is_for_valkey = options_.limits.has_hashes_of_valkey && !options_.note_field_expiries;
@@ -45,6 +62,8 @@ void RdbWriter::AddRecord(const cluster::KeyRef& ref, int64_t time_ms) {
   std::string text;
   const auto value = cluster::ShownValue(container_, time_ms, text);
   if (!value) return;
+  if (HidesSiblings(container_, time_ms) && keys_with_siblings_++ == 0)
+    first_with_siblings_ = NameOfKey(ref.database, ref.key);
   value_.clear();
   if (value->type == cluster::Type::kString) {
     if (!value->is_plain()) text = cluster::WholeBytesOf(*value);
@@ -112,6 +131,13 @@ void RdbWriter::End() {
   if (std::exchange(is_done_, true)) return;
   out_ += static_cast<char>(RdbOpcode::kEnd);
   cluster::ByteWriter(out_).U64(Crc64(out_, crc_));
+}
+
+std::string RdbWriter::DescribeDropped() const {
+  if (keys_with_siblings_ == 0) return "";
+  return fmt::format(
+      "an RDB file has only the value that GET shows. Keys with other siblings: {}, such as {}",
+      keys_with_siblings_, first_with_siblings_);
 }
 
 std::string RdbWriter::Take() {

@@ -49,6 +49,18 @@ TEST(Exporter, EachKeyIsThereOnceThoughOwnersAreAwayForAWhile) {
   EXPECT_EQ(Exported(cluster, 0), keys);
 }
 
+TEST(Exporter, TheLogCountsTheKeysWhoseSiblingsAreLeftOut) {
+  ClusterTester cluster(3);
+  for (const char* line : {"DYN.SET cart milk", "DYN.SET cart eggs", "SET k v", "EXPIRE k 100"})
+    cluster.Run(0, line);
+  testing::internal::CaptureStdout();
+  BeginExport(cluster, 1);
+  cluster.Advance(kSecondUs);
+  EXPECT_THAT(testing::internal::GetCapturedStdout(),
+              testing::ContainsRegex("Keys with other siblings: 1, such as .*cart"));
+  EXPECT_EQ(Exported(cluster, 1), (Keys{"cart", "k"}));
+}
+
 TEST(Exporter, OwnersThatHaveLostTheirDataGiveNoFile) {
   ClusterTester cluster(3);
   cluster.Run(0, "SET k v");
