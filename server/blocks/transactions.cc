@@ -253,7 +253,7 @@ void Transactions::RunRest(Session& session, Now now) {
     session.database = queued.denied_in.value_or(database);
     invoker_.Call(session, *queued.command, args_, now);
     if (queued.denied_in) session.database = database;
-    if (cluster_ != nullptr && replies.last_id() == last_reply)
+    if (cluster_ != nullptr && (replies.last_id() == last_reply || replies.ends_with_barrier()))
       replies.Fill(replies.ReserveElement(), replies.Take(begin),
                    invoker_.PositionOf(*queued.command));
   }

@@ -42,6 +42,11 @@ ReplyId ReplyQueue::ReserveElement() {
   return Add({.is_silent = At(open_array_).is_silent, .array = open_array_});
 }
 
+ReplyId ReplyQueue::ReserveBarrierInArray() {
+  storage::Check(At(open_array_).missing++ > 0, "the array is open");
+  return barrier_ = ReserveElement();
+}
+
 void ReplyQueue::Fill(ReplyId id, std::string bytes, Position position) {
   Pending& reply = At(id);
   storage::Check(!std::exchange(reply.is_filled, true), "a reply is filled once");

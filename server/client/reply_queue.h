@@ -73,6 +73,9 @@ class ReplyQueue {
   ReplyId Reserve(bool is_silent);
   // Reserves a place that sends nothing. Until it is filled, the replies and pushes after it wait.
   ReplyId ReserveBarrier() { return barrier_ = Reserve(true); }
+  // The same within the open array, which has to lack an element still.
+  ReplyId ReserveBarrierInArray();
+  bool ends_with_barrier() const { return barrier_ == last_id(); }
   // The pushes after the latest reply wait for it in the same way.
   void MakeLastBarrier() { barrier_ = last_id(); }
   bool has_barrier() const { return barrier_ >= first_id(); }

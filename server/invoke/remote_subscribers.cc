@@ -31,16 +31,18 @@ cluster::Peers& RemoteSubscribers::links() const {
 
 // ---- for commands
 
-// In a transaction the reply is an element of EXEC's array, and does not wait.
 void RemoteSubscribers::Await(Session& session, bool is_patient, Now now) {
-  if (peers_.empty() || session.exec.is_running) return;
+  if (peers_.empty()) return;
   wants_round_ = true;
   Question<> question(is_patient ? INT64_MAX : now.monotonic_us + kMostWaitUs);
   for (const auto& [id, peer] : peers_) {
     if (IsWorthWaiting(id, is_patient)) question.Await(id);
   }
   if (question.IsOver(now.monotonic_us)) return;
-  waits_.push_back({.barrier = {session.id, session.replies.ReserveBarrier()},
+  ReplyQueue& replies = session.replies;
+  const ReplyId barrier =
+      session.exec.is_running ? replies.ReserveBarrierInArray() : replies.ReserveBarrier();
+  waits_.push_back({.barrier = {session.id, barrier},
                     .round = round_ + 1,
                     .is_patient = is_patient,
                     .question = std::move(question)});

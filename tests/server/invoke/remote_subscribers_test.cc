@@ -90,6 +90,27 @@ TEST_F(SubscribersOfThree, AreKnownEverywhereBeforeTheyHaveTheirReply) {
   EXPECT_EQ(NumSub(2), 1);
 }
 
+TEST_F(SubscribersOfThree, AreKnownEverywhereBeforeTheirTransactionHasItsReply) {
+  cluster_.Stall(2);
+  EXPECT_EQ(Send(0, "a", "MULTI\r\nPING\r\nSUBSCRIBE news\r\nEXEC"),
+            "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
+  cluster_.Resume(2);
+  EXPECT_EQ(cluster_.at(0).Take("a"), "*2\r\n+PONG\r\n" + std::string(kConfirmed));
+  EXPECT_EQ(NumSub(2), 1);
+}
+
+TEST_F(SubscribersOfThree, AUserThatATransactionAddsIsKnownEverywhereBeforeItsReply) {
+  Send(0, "a", "MULTI\r\nSET k v\r\nACL SETUSER ann on\r\nPING");
+  EXPECT_EQ(cluster_.Ask(0, "a", "EXEC").elements.size(), 3U);
+  Send(0, "a", "MULTI\r\nACL DELUSER ann\r\nPING");
+  cluster_.Stall(2);
+  EXPECT_EQ(Send(0, "a", "EXEC\r\nPING"), "");
+  cluster_.Resume(2);
+  cluster_.Advance(10'000);
+  EXPECT_EQ(cluster_.at(0).Take("a"), "*2\r\n:1\r\n+PONG\r\n+PONG\r\n");
+  EXPECT_EQ(cluster_.Run(2, "ACL USERS"), "1) \"default\"");
+}
+
 TEST_F(SubscribersOfThree, GetNoMessageBeforeTheConfirmationInResp3) {
   Send(0, "a", "HELLO 3");
   cluster_.Stall(2);
