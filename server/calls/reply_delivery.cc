@@ -41,8 +41,10 @@ void ReplyDelivery::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   if (reply.summary.status == Status::kSpans) reply = ErrorReply(kLargeNeedsMajorities);
   if (!call->places.empty() && !reply.summary.is_error())
     reply = WithRepeatedValues(reply.bytes, call->places, session.protocol);
-  if (replies.IsElement(id) && !session.exec.reply_size.Admit(reply.bytes.size()))
-    reply = ErrorReply(ExecReplySize::kLeftOut);
+  if (replies.IsElement(id) && !session.exec.reply_size.Admit(reply.bytes.size())) {
+    reply.bytes.clear();
+    clients_.CloseForOutput(session, ExecReplySize::kWhyClosed);
+  }
   if (reply.summary.is_error()) telemetry_.statistics().CountError(ErrorTextOf(reply.bytes));
   telemetry_.NoteReply(session, *call, now, reply.summary.is_error());
   if (call->selects && reply.summary.status == Status::kDone) session.database = *call->selects;

@@ -131,9 +131,14 @@ void Clients::CheckOutputLimit(Session& session, Now now) {
       session.over_soft_limit_since_us != 0 &&
       now.monotonic_us - session.over_soft_limit_since_us > limit.soft_seconds * 1'000'000;
   if (!over_hard && !over_soft) return;
+  CloseForOutput(session, "it does not read its replies (" + std::to_string(unsent) +
+                              " bytes wait, see client-output-buffer-limit)");
+}
+
+void Clients::CloseForOutput(Session& session, std::string_view reason) {
+  if (session.ending == Ending::kNow) return;
   ++statistics_.client_output_buffer_limit_disconnections;
-  LogWarning("client " + session.endpoint.address + " closed: it does not read its replies (" +
-             std::to_string(unsent) + " bytes wait, see client-output-buffer-limit)");
+  LogWarning("client " + session.endpoint.address + " closed: " + std::string(reason));
   Close(session, "", false);
 }
 

@@ -55,6 +55,8 @@ class Clients {
   // Begins to close the session: it runs no further request, and its watches and waits end. Its
   // unsent replies are still sent if `after_reply` is true, and dropped otherwise.
   void Close(Session& session, std::string_view reason, bool after_reply);
+  // Closes it at once for a reply that passes a limit, which is counted and logged.
+  void CloseForOutput(Session& session, std::string_view reason);
   // Returns the sessions that were closed while a command of theirs was blocked at other nodes.
   std::vector<SessionId> TakeAbandoned() { return std::exchange(abandoned_, {}); }
   // Closes the sessions that have exceeded the idle `timeout` or client-output-buffer-limit.

@@ -57,18 +57,18 @@ struct Transaction {
 // and its client reads nothing before the end.
 //
 // Past the limit, read-only commands get an error and do not run. Other commands still run, since
-// half a transaction would be worse, but each long reply is replaced with an error.
+// half a transaction would be worse. If one of them has a long reply, the connection is closed: an
+// error would say that it has not run.
 class ExecReplySize {
  public:
   static constexpr size_t kMostBytes = 512UL << 20;  // the same limit as for a script's reply
   static constexpr std::string_view kNotRun =
       "ERR the reply of the transaction is longer than the limit of 512 MiB; nothing was done";
-  static constexpr std::string_view kLeftOut =
-      "ERR the reply of the transaction is longer than the limit of 512 MiB; this command has "
-      "run, and its reply is left out";
+  static constexpr std::string_view kWhyClosed =
+      "the reply of its transaction, which runs to its end, is longer than 512 MiB";
 
   bool is_full() const { return bytes_ > kMostBytes; }
-  // Adds one command's reply to the size. Returns false if the error kLeftOut must be sent instead.
+  // Adds one command's reply to the size. Returns false if it cannot be sent.
   bool Admit(size_t bytes) {
     constexpr size_t kShortBytes = 1024;
     if (is_full() && bytes > kShortBytes) return false;

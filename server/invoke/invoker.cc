@@ -38,7 +38,7 @@ void Invoker::Call(Session& session, const Command& command, Args args, Now now)
   if (session.user == nullptr || session.user->MayDoAll() || !IsDenied(context)) Run(context);
   if (session.exec.is_running && !session.exec.reply_size.Admit(replies.Begin() - begin)) {
     replies.Drop(begin);
-    session.writer().Error(ExecReplySize::kLeftOut);
+    parts_.clients.CloseForOutput(session, ExecReplySize::kWhyClosed);
   }
   int64_t took_us = telemetry.Lap() - began_us;
   telemetry.CountCall(command);

@@ -1,5 +1,6 @@
 """Short requests whose results would be gigabytes: each gets an error that names a limit, and the node goes on."""
 import resource
+import socket
 import unittest
 
 import redis
@@ -79,11 +80,16 @@ class Commands(WithNode):
         transaction = self.node.client.pipeline()
         for _ in range(MANY):
             transaction.get("string")
-        *reads, long_write, short_write = transaction.getdel("string").incr("count").execute(raise_on_error=False)
-        self.assertEqual(reads.count(LARGE), 512)
+        *reads, short_write = transaction.incr("count").execute(raise_on_error=False)
+        self.assertEqual((reads.count(LARGE), short_write), (512, 1))
         self.assertIn("limit of 512 MiB; nothing was done", str(reads[-1]))
-        self.assertIn("this command has run", str(long_write))
-        self.assertEqual((short_write, self.node("EXISTS", "string")), (1, 0))
+
+    def test_a_write_whose_reply_passes_that_limit_gets_no_error_but_ends_the_connection(self):
+        self.node("SET", "string", LARGE)
+        with socket.create_connection(("127.0.0.1", self.node.port), PATIENCE_S) as client:
+            client.sendall(b"MULTI\r\n" + b"GET string\r\n" * 600 + b"GETDEL string\r\nINCR count\r\nEXEC\r\n")
+            self.assertNotIn(b"*602", client.makefile("rb").read())
+        self.assertEqual(self.node("MGET", "string", "count"), [None, b"1"])
 
 
 class Scripts(WithNode):
