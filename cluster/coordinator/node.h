@@ -125,11 +125,11 @@ class Node {
                                      const Context* session, Time now,
                                      std::vector<ItemPlace> places = {},
                                      bool needs_majority = false, bool needs_knowledge = false);
+  struct Busy {};  // Options::max_requests are under way
   // BeginWrite begins a write. In the same turn the caller then makes the write in the store and
   // calls Writes::Written or Writes::Logged. If BeginWrite returns an error, the caller must not
   // make the write. `deletes` says that the write is a deletion, which nodes with a full disk take
   // too.
-  struct Busy {};
   std::expected<RequestId, std::variant<WriteOutcome, Busy>> BeginWrite(
       const KeyRef& ref, const Levels& levels, Time now, bool deletes = false,
       WriteWay way = WriteWay::kSloppy);

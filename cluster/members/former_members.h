@@ -30,7 +30,7 @@ class FormerMembers {
   void Note(const Topology& before, const Topology& after);
   // Removes from the list each address that belongs to a member of `topology` which is not gone.
   void DropTaken(const Topology& topology);
-  // Notes that `node` has answered at `at`. `is_current` says that it has this node's record or a
+  // Notes that `node` has answered at `at`. `is_current` says that it has this node's topology or a
   // later one. The address is removed if so, or if `node` is not the former member of that address.
   // Returns whether the address was removed.
   bool Answered(const NodeAddress& at, NodeId node, bool is_current);

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "cluster/base/auto_commit.h"
-#include "cluster/base/halt_watch.h"
 #include "cluster/base/levels.h"
+#include "cluster/base/move_backoff.h"
 #include "cluster/base/node_id.h"
 #include "cluster/base/rendezvous.h"
 #include "cluster/members/founding.h"
@@ -59,7 +59,7 @@ class MembershipContext {
     size_t moves_per_step = 64;
     // Moves that make no progress for this time are halted.
     int64_t move_stuck_us = 60'000'000;
-    HaltWatch::Options halts;  // the pauses after which halted moves begin again
+    MoveBackoff::Options halts;  // the pauses after which halted moves begin again
     Register::Options reg;
   };
 

@@ -92,7 +92,7 @@ std::vector<NodeId> HoldersOf(const Topology& topology, const Move& move) {
 
 void MoveDriver::OnTime(int64_t now_us) {
   if (!agreed_.is_member() || roster_.Proposer() != context_.options.self) {
-    halt_watch_.GoesOn();
+    move_backoff_.GoesOn();
     return Stop();
   }
   if (roster_.CanPropose()) GoOnDue(now_us);
@@ -101,7 +101,7 @@ void MoveDriver::OnTime(int64_t now_us) {
   if (!HasMovesToMake()) {
     const bool has_moved = said_that_it_moves_ && topology.halt.empty();
     if (has_moved) context_.Say("all partitions are where they are to be");
-    if (has_moved) halt_watch_.Ended();
+    if (has_moved) move_backoff_.Ended();
     return Stop();
   }
   if (now_us < next_move_us_) return;
@@ -177,8 +177,8 @@ bool MoveDriver::HasMovesToMake() const {
 void MoveDriver::GoOnDue(int64_t now_us) {
   const Topology& topology = agreed_.known().topology;
   const bool waits = !topology.halt.empty() && topology.halt != kCancelled;
-  if (!waits || IsPlanted(Mutation::kStaysHalted)) return halt_watch_.GoesOn();
-  if (!halt_watch_.IsOver(now_us)) return;
+  if (!waits || IsPlanted(Mutation::kStaysHalted)) return move_backoff_.GoesOn();
+  if (!move_backoff_.IsOver(now_us)) return;
   Topology next = topology;
   next.halt.clear();
   context_.Say("partitions are moved again, after: " + topology.halt);

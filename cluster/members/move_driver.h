@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/base/halt_watch.h"
+#include "cluster/base/move_backoff.h"
 #include "cluster/members/agreed_topology.h"
 #include "cluster/members/roster.h"
 #include "cluster/ring/moves.h"
@@ -20,7 +20,7 @@ class MoveDriver {
  public:
   // All arguments outlive this object.
   MoveDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster)
-      : context_(context), agreed_(agreed), roster_(roster), halt_watch_(context.options.halts) {}
+      : context_(context), agreed_(agreed), roster_(roster), move_backoff_(context.options.halts) {}
 
   // Whether partitions move or are about to move, or a member that has given away all its
   // partitions still has to be taken out of the topology.
@@ -68,7 +68,7 @@ class MoveDriver {
   MembershipContext& context_;
   AgreedTopology& agreed_;
   const Roster& roster_;
-  HaltWatch halt_watch_;
+  MoveBackoff move_backoff_;
   int64_t next_move_us_ = 0;
   int64_t moved_us_ = INT64_MIN / 2;     // when the last step was proposed
   int64_t switched_us_ = INT64_MIN / 2;  // the same for a step that has begun a switch

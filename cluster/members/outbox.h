@@ -107,8 +107,8 @@ class Outbox {
     const Queue* const queue = queues_.Find(node);
     return queue != nullptr && HasRoom(*queue);
   }
-  // Whether so much waits for the peer that no commands or replies should be added. That is so long
-  // before HasRoom is false.
+  // Whether so much waits for the peer that no commands or replies should be added. This becomes
+  // true well before HasRoom is false.
   bool IsCongested(NodeId node) const {
     const Queue* const queue = queues_.Find(node);
     return queue != nullptr && queue->linked &&

@@ -27,7 +27,7 @@ class Comparison {
     ComparedPair pair;
     bool of_refill = false;      // the comparison is part of a rebuild of this replica
     bool peer_rebuilds = false;  // the other owner's replica rebuilds too
-    ReportedDots reported{};     // the other owner's report, from RepairSchedule::NewsOf
+    DotsToAdopt reported{};      // the other owner's report, from RepairSchedule::NewsOf
   };
   // Sends the root hash of the partition's Merkle tree to the other owner. The tree must already be
   // built. `context` must outlive this object.
@@ -52,7 +52,7 @@ class Comparison {
   bool IsEqual(End end) const { return (end == End::kEqual || end == End::kMadeEqual) && equal_; }
   // Returns the other owner's report from the Terms. If the replicas end up equal, its dots count
   // as received here.
-  ReportedDots TakeReported() { return std::move(terms_.reported); }
+  DotsToAdopt TakeReported() { return std::move(terms_.reported); }
   void TellEnd(End end) const;
 
  private:

@@ -34,13 +34,13 @@ void ComparisonContext::Close(Partition partition) {
   store.records().KeepDeletions(partition, --open_[partition] > 0);
 }
 
-bool ComparisonContext::JoinReceived(Partition partition, const ReportedDots& reported) {
+bool ComparisonContext::JoinReceived(Partition partition, const DotsToAdopt& reported) {
   const ReceivedDots* const dots = reported.dots();
   if (dots != nullptr) store.vnodes().JoinReceived(partition, *dots);
   return dots != nullptr;
 }
 
-ComparisonContext::Joined ComparisonContext::Join(NodeId from, ReportedDots& reported,
+ComparisonContext::Joined ComparisonContext::Join(NodeId from, DotsToAdopt& reported,
                                                   std::optional<CopyMerger::Gone> gone,
                                                   const std::vector<Fetched::Item>& items,
                                                   int64_t now_ms) {

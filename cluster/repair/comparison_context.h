@@ -13,8 +13,8 @@
 #include "cluster/base/node_id.h"
 #include "cluster/members/peers.h"
 #include "cluster/repair/tombstone_collector.h"
+#include "cluster/replica/dots_to_adopt.h"
 #include "cluster/replica/replica.h"
-#include "cluster/replica/reported_dots.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/message.h"
 
@@ -114,11 +114,11 @@ class ComparisonContext {
   bool IsOpen(Partition partition) const { return open_[partition] > 0; }
 
   // Call it when a comparison begins, with the other owner's report.
-  ReportedDots Watch(Partition partition, std::optional<OwnerWord> word) {
+  DotsToAdopt Watch(Partition partition, std::optional<OwnerWord> word) {
     return store.merger().late_writes().Watch(partition, std::move(word));
   }
   // Counts the reported dots as received here, unless they were dropped. Returns whether it did.
-  bool JoinReceived(Partition partition, const ReportedDots& reported);
+  bool JoinReceived(Partition partition, const DotsToAdopt& reported);
 
   struct Joined {
     Refusal refusal = Refusal::kNone;
@@ -129,7 +129,7 @@ class ComparisonContext {
   // has received and no longer has. `gone` says whether such a write counts as removed or is
   // restored. If `gone` is nullopt, it counts as removed only if the eviction policy may evict it.
   // `reported` is the report of the comparison that brings the records.
-  Joined Join(NodeId from, ReportedDots& reported, std::optional<CopyMerger::Gone> gone,
+  Joined Join(NodeId from, DotsToAdopt& reported, std::optional<CopyMerger::Gone> gone,
               const std::vector<Fetched::Item>& items, int64_t now_ms);
 
   Replica& store;

@@ -84,7 +84,7 @@ void ComparisonService::On(NodeId from, const AskTree& message, Time now) {
 // the comparison is over, and the dots that the asker has reported count as received here.
 void ComparisonService::Begin(NodeId from, const AskTree& message, bool is_same, int64_t now_us) {
   const ComparedPair pair{message.partition, from};
-  ReportedDots reported = context_.Watch(
+  DotsToAdopt reported = context_.Watch(
       message.partition, IsOfRefill(message.id) ? std::nullopt : schedule_.NewsOf(pair));
   reported.KeepIfOf(message.actor);
   if (is_same) {

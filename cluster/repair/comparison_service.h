@@ -51,7 +51,7 @@ class ComparisonService {
     uint64_t epoch = 0;
     bool peer_is_behind = false;  // the other owner was behind the horizon at the beginning
     bool equal = true;            // false once a record may have stayed different at the two owners
-    ReportedDots reported{};
+    DotsToAdopt reported{};
   };
 
   Refusal MayAnswer(NodeId from, Partition partition, uint64_t epoch, RequestId id) const;

@@ -67,7 +67,7 @@ class OwnComparisons {
   struct Ended {
     ComparedPair pair;
     bool of_refill = false;
-    ReportedDots reported{};
+    DotsToAdopt reported{};
   };
 
   void Start(Comparison::Terms terms, int64_t now_us);

@@ -1,4 +1,5 @@
-// Merges other nodes' copies of a key into this replica's record (docs/versions.md: R1 and R2).
+// Merges other nodes' copies of a key into this replica's record (docs/internals/versions.md: R1
+// and R2).
 //
 // If a copy names writes of this vnode that the vnode does not remember making, the data here went
 // back in time. Then all partitions rebuild under new actors.
@@ -20,11 +21,11 @@
 #include "cluster/record/owned_container.h"
 #include "cluster/replica/awaited_versions.h"
 #include "cluster/replica/delta_applier.h"
+#include "cluster/replica/dots_to_adopt.h"
 #include "cluster/replica/foreign_records.h"
 #include "cluster/replica/incarnations.h"
 #include "cluster/replica/page_work.h"
 #include "cluster/replica/promises.h"
-#include "cluster/replica/reported_dots.h"
 
 namespace cartwheel::cluster {
 

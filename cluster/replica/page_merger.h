@@ -1,5 +1,5 @@
 // Merges another replica's copy of a key into this replica, for the case that at least one of the
-// two stores the key in pages (docs/versions.md: R7).
+// two stores the key in pages (docs/internals/versions.md: R7).
 //
 // Where the two have split ("cut") the collection at different places, each part is merged like a
 // record of its own. The smaller pages win, unless a copy is newer than all of them. A record
@@ -13,15 +13,15 @@
 
 #include "cluster/base/refusal.h"
 #include "cluster/record/dot_list.h"
+#include "cluster/replica/dots_to_adopt.h"
 #include "cluster/replica/page_store.h"
-#include "cluster/replica/reported_dots.h"
 
 namespace cartwheel::cluster {
 
 class PageMerger {
  public:
   // Says what happens to an item that is live at the other replica, and that this replica has
-  // received but no longer has. R1 and R2 are rules of docs/versions.md.
+  // received but no longer has. R1 and R2 are rules of docs/internals/versions.md.
   enum class Rule : uint8_t {
     kCopy,      // for a copy (R1): the item stays absent here
     kRestores,  // for a comparison (R2): the item was lost here, and is restored

@@ -198,7 +198,7 @@ void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
   const bool has_tree = trees_.Follows(record.partition());
   if (!record.packed.empty() && (has_tree || !ownership_.alone)) {
     const auto digest =
-        live != 0 ? live : live_digests_.Of(record.packed, record.container.context);
+        live != 0 ? live : live_digest_cache_.Of(record.packed, record.container.context);
     // There is no digest if the packed items are damaged. Then UnpackItems notes the damage.
     digest ? void(record.live = *digest) : UnpackItems(record);
   }
@@ -276,7 +276,7 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
                            record.base ? &*record.base : nullptr);
   // The digests of pages are in their directory.
   if (record.is_edited() && !ownership_.alone && !record.is_page())
-    live_digests_.Note(record.packed, record.container.context, record.live);
+    live_digest_cache_.Note(record.packed, record.container.context, record.live);
   const bool is_live = is_packed || !record.container.IsDeleted();
   const size_t bytes = NoteSaved(record, is_live, bytes_.size());
   EraseMisnamed(record);
@@ -454,7 +454,7 @@ void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
                                  container.versions[0].expire_at == kNoExpiry;
   if (ownership_.alone || is_lasting_string || container.HoldsCollection()) return;
   // Drop an expiry that is left without items. Otherwise it would apply to the next collection that
-  // is created under this key (docs/versions.md: R12).
+  // is created under this key (docs/internals/versions.md: R12).
   const bool counts = container.counter.IsLive();
   EraseElements(container.elements, [&](const Element& each) { return !counts || !IsMark(each); });
   if (counts) return;

@@ -24,7 +24,7 @@
 #include "cluster/replica/change_feed.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/expiry_index.h"
-#include "cluster/replica/live_digests.h"
+#include "cluster/replica/live_digest_cache.h"
 #include "cluster/replica/losses.h"
 #include "cluster/replica/open_keys.h"
 #include "cluster/replica/ownership.h"
@@ -290,7 +290,7 @@ class RecordStore {
 
   Volume volume_;
   Volume committed_volume_;
-  LiveDigests live_digests_;
+  LiveDigestCache live_digest_cache_;
   std::string bytes_;  // a reused buffer, as are the next two
   std::string edited_;
   std::string edited_expiry_;

@@ -134,7 +134,7 @@ constexpr MessageKind<ReadReply> KindOf(MessageType<5>) {
 }
 
 // Asks for about `count` keys of a database, in store order (Replica::List). The keys are from the
-// range that begins at the place `from` and ends before the place `until`. A KeyList answers.
+// range that begins at the position `from` and ends before `until`. A KeyList answers.
 struct ListKeys {
   RequestId id{};
   uint64_t epoch = 0;  // the largest epoch of the partitions in the range, as the sender knows them

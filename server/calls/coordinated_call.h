@@ -17,7 +17,7 @@
 #include "cluster/record/owned_container.h"
 #include "server/calls/call_options.h"
 #include "server/calls/call_stage.h"
-#include "server/calls/dirty_reads.h"
+#include "server/calls/dirty_quorum_reads.h"
 #include "server/calls/kept_command.h"
 #include "server/calls/origin.h"
 #include "server/calls/pending_writes.h"
@@ -67,7 +67,7 @@ struct CallReads {
   int64_t awaits_copy_until_us = 0;  // when the wait for another region's copy ends
   bool has_asked_twice = false;      // the read was repeated after Missed::kByAllNodes
   // Whether the call's changes depend on what it reads. The empty answer of a stand-in then does
-  // not count for the quorum (docs/versions.md: R14).
+  // not count for the quorum (docs/internals/versions.md: R14).
   bool needs_knowledge = false;
   bool is_uncommitted = false;  // a read has shown a change that is not committed yet
   bool is_sloppy = false;       // fewer than R owners answered

@@ -139,8 +139,8 @@ class Coordinator {
 
   UnreleasedReads& unreleased_reads() { return unreleased_; }
   Holds& holds() { return holds_; }
-  DirtyReads& dirty_reads() { return dirty_; }
-  const DirtyReads& dirty_reads() const { return dirty_; }
+  DirtyQuorumReads& dirty_reads() { return dirty_; }
+  const DirtyQuorumReads& dirty_reads() const { return dirty_; }
   const CallCounts& counts() const { return counts_; }
   const CallTable& calls() const { return calls_; }
   size_t calls_under_way() const {
@@ -177,7 +177,7 @@ class Coordinator {
   std::vector<std::pair<Origin, Run>> runs_;
 
   // Each of the following members refers only to members that are declared before it.
-  DirtyReads dirty_{node_, store_.vnodes(), results_};
+  DirtyQuorumReads dirty_{node_, store_.vnodes(), results_};
   UnreleasedReads unreleased_{node_, config_, results_};
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};

@@ -70,7 +70,7 @@ class ForwardedCalls {
   Coordinator& coordinator_;
   CallResults& results_;
   LongReplySender long_sender_;
-  ArrivedArguments arrived_;
+  ArgumentAssembler arrived_;
   SharedRequest request_;  // of the message that OnWithParts handles
   ForwardedLines lines_;
   Frames behind_link_;    // the commands that wait for their link

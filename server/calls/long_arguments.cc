@@ -37,7 +37,7 @@ void LongArguments::LeaveOut(uint64_t number, cluster::Forward& message) const {
 }
 
 // The room is taken at once, so that no growth copies what has come.
-void ArrivedArguments::On(cluster::NodeId gateway, const cluster::ForwardPart& part) {
+void ArgumentAssembler::On(cluster::NodeId gateway, const cluster::ForwardPart& part) {
   if (part.offset == 0) {
     arrived_[gateway] = {part.number, std::make_shared<std::string>()};
     arrived_[gateway].bytes->reserve(std::min<uint64_t>(part.total_bytes, cluster::kMaxFrameBytes));
@@ -49,7 +49,7 @@ void ArrivedArguments::On(cluster::NodeId gateway, const cluster::ForwardPart& p
     bytes += part.bytes;
 }
 
-SharedRequest ArrivedArguments::PutBack(cluster::NodeId gateway, cluster::Forward& message) {
+SharedRequest ArgumentAssembler::PutBack(cluster::NodeId gateway, cluster::Forward& message) {
   const auto found = arrived_.find(gateway);
   if (found == arrived_.end() || found->second.number != message.parts) return nullptr;
   SharedRequest request = std::move(arrived_.extract(found).mapped().bytes);

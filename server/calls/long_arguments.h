@@ -32,7 +32,7 @@ class LongArguments {
 };
 
 // The side of the node that runs the command.
-class ArrivedArguments {
+class ArgumentAssembler {
  public:
   void On(cluster::NodeId gateway, const cluster::ForwardPart& part);
   // Puts the long arguments back into the message, and returns what they lie in. Returns nullptr if

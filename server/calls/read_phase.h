@@ -34,7 +34,7 @@ class ReadPhase {
   struct Parts {
     const CallTable& calls;
     Freshness& freshness;
-    DirtyReads& dirty;
+    DirtyQuorumReads& dirty;
     KeyQueue& queue;
     QuietQueue& quiet;
     Holds& holds;

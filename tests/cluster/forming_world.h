@@ -26,7 +26,7 @@ class FormingWorld {
   bool stores_late = false;    // a fault: the last change is lost with the process
   size_t moves_at_once = 400;  // of nodes that start from here on
   int64_t move_stuck_us = 5'000'000;
-  HaltWatch::Options halts;  // of nodes that start from here on, as the next one
+  MoveBackoff::Options halts;  // of nodes that start from here on, as the next one
   uint8_t n = 3;
   bool is_cache = false;  // of nodes that start from here on; Wipe is still the test's to do
   uint64_t arrives_within_us = 300'000;  // what is on its way, each partition at its own time

@@ -72,10 +72,10 @@ TEST_F(LongCommands, APartThatComesTwiceCountsOnce) {
   EXPECT_TRUE(HasBoth());
 }
 
-TEST(ArrivedArguments, ACommandWithoutAllItsPartsGetsNone) {
+TEST(ArgumentAssembler, ACommandWithoutAllItsPartsGetsNone) {
   constexpr cluster::NodeId kGateway{1};
   for (const uint64_t second_offset : {2, 3}) {
-    ArrivedArguments arrived;
+    ArgumentAssembler arrived;
     arrived.On(kGateway, {7, 4, 0, "ab"});
     arrived.On(kGateway, {7, 4, second_offset, "cd"});
     cluster::Forward message{.arguments = {"get", ""}, .parts = 7, .long_sizes = {0, 4}};

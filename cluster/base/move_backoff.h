@@ -9,14 +9,14 @@
 
 namespace cartwheel::cluster {
 
-class HaltWatch {
+class MoveBackoff {
  public:
   struct Options {
     int64_t first_us = 10'000'000;
     int64_t longest_us = 600'000'000;
   };
 
-  explicit HaltWatch(const Options& options) : options_(options), pause_us_(options.first_us) {}
+  explicit MoveBackoff(const Options& options) : options_(options), pause_us_(options.first_us) {}
 
   // Call repeatedly while the moves are halted. The first call begins the pause. Returns true when
   // the pause is over; the next call then begins a pause that is twice as long, up to the bound.

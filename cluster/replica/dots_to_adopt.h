@@ -1,5 +1,5 @@
 // The dots that another owner had reported as received when a comparison began. They count as
-// received here if the comparison leaves the two replicas equal (docs/versions.md: R2).
+// received here if the comparison leaves the two replicas equal (docs/internals/versions.md: R2).
 //
 // That holds only if none of these writes arrives in another way meanwhile. Such a late write may
 // be of a key that was compared already, and that the other owner has deleted. This replica would
@@ -19,9 +19,9 @@
 
 namespace cartwheel::cluster {
 
-class ReportedDots {
+class DotsToAdopt {
  public:
-  ReportedDots() = default;  // no report
+  DotsToAdopt() = default;  // no report
 
   // Returns nullptr if there is no report, or if it was dropped.
   const ReceivedDots* dots() const {
@@ -55,7 +55,7 @@ class ReportedDots {
 class LateWrites {
  public:
   // Returns the report, which is watched for as long as it exists.
-  ReportedDots Watch(Partition partition, std::optional<OwnerWord> word);
+  DotsToAdopt Watch(Partition partition, std::optional<OwnerWord> word);
   bool Watches(Partition partition) const { return watched_.find(partition) != watched_.end(); }
 
   // Call these for all that a copy brings, with the replica's received dots. NoteWrites takes the
@@ -66,7 +66,7 @@ class LateWrites {
                  const ReceivedDots& received);
 
  private:
-  using Report = ReportedDots::Report;
+  using Report = DotsToAdopt::Report;
   struct PartitionOfReport {
     using type = Partition;
     Partition operator()(const Report& report) const { return report.partition; }

@@ -1,4 +1,4 @@
-#include "server/calls/dirty_reads.h"
+#include "server/calls/dirty_quorum_reads.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

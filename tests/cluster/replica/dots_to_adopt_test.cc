@@ -1,5 +1,5 @@
 // An owner has missed writes that another owner has reported. Then copies of them come.
-#include "cluster/replica/reported_dots.h"
+#include "cluster/replica/dots_to_adopt.h"
 
 #include <memory>
 #include <string_view>
@@ -12,14 +12,14 @@
 #include "storage/memory_engine.h"
 #include "tests/doubles/kept_replica.h"
 
-namespace cartwheel::cluster::reported_dots_test {
+namespace cartwheel::cluster::dots_to_adopt_test {
 namespace {
 
 constexpr int64_t kNow = 1'700'000'000'000;
 constexpr KeyRef kKey{0, "{one}key"};
 constexpr KeyRef kOtherKey{0, "{one}other"};
 
-class ReportedDotsTest : public testing::Test {
+class DotsToAdoptTest : public testing::Test {
  protected:
   struct Owner {
     explicit Owner(uint64_t seed)
@@ -47,7 +47,7 @@ class ReportedDotsTest : public testing::Test {
     EXPECT_TRUE(writer_.store.Commit());
     return OwnedContainer(**writer_.store.ReadContainer(ref));
   }
-  ReportedDots Watch() {
+  DotsToAdopt Watch() {
     return late_.store.merger().late_writes().Watch(partition(), WordOf(writer_.vnode()));
   }
   // The copy names no write, as is so for a sibling and for a page that a read brings.
@@ -55,11 +55,11 @@ class ReportedDotsTest : public testing::Test {
     return late_.store.merger().MergeCopy(kKey, copy, {}, kNow).has_value();
   }
   void ExpectDroppedBy(const Container& copy) {
-    const ReportedDots reported = Watch();
+    const DotsToAdopt reported = Watch();
     ASSERT_NE(reported.dots(), nullptr);
     ASSERT_TRUE(Merge(copy));
     EXPECT_EQ(reported.dots(), nullptr);
-    const ReportedDots next = Watch();
+    const DotsToAdopt next = Watch();
     ASSERT_TRUE(Merge(copy));
     EXPECT_NE(next.dots(), nullptr) << "the same copy brings nothing new";
   }
@@ -68,23 +68,23 @@ class ReportedDotsTest : public testing::Test {
   Owner late_{2};
 };
 
-TEST_F(ReportedDotsTest, ALateStringDropsThem) {
+TEST_F(DotsToAdoptTest, ALateStringDropsThem) {
   ExpectDroppedBy(Write(Change::Put("v", kNoExpiry)).get());
 }
 
-TEST_F(ReportedDotsTest, ALateIncrementDropsThem) {
+TEST_F(DotsToAdoptTest, ALateIncrementDropsThem) {
   ExpectDroppedBy(Write(Change::Add(1)).get());
 }
 
-TEST_F(ReportedDotsTest, ALateElementDropsThem) {
+TEST_F(DotsToAdoptTest, ALateElementDropsThem) {
   ExpectDroppedBy(Write(NewSet()).get());
 }
 
-TEST_F(ReportedDotsTest, ALateRootDropsThem) {
+TEST_F(DotsToAdoptTest, ALateRootDropsThem) {
   ExpectDroppedBy(AsPaged(Write(Change::Put("v", kNoExpiry)).get()));
 }
 
-TEST_F(ReportedDotsTest, AStrayDropsThem) {
+TEST_F(DotsToAdoptTest, AStrayDropsThem) {
   late_.store.pages().SetPageBytes(32);  // only the next dot is near the received ones
   Write(Change::Put("v", kNoExpiry), kOtherKey);
   const OwnedContainer set = Write(NewSet());
@@ -93,38 +93,38 @@ TEST_F(ReportedDotsTest, AStrayDropsThem) {
   EXPECT_FALSE(late_.vnode().received.Has(set.get().elements.front().dot));
 }
 
-TEST_F(ReportedDotsTest, AWriteAfterTheReportLeavesThem) {
+TEST_F(DotsToAdoptTest, AWriteAfterTheReportLeavesThem) {
   Write(Change::Put("v", kNoExpiry), kOtherKey);
-  const ReportedDots reported = Watch();
+  const DotsToAdopt reported = Watch();
   ASSERT_TRUE(Merge(Write(Change::Put("v", kNoExpiry)).get()));
   EXPECT_NE(reported.dots(), nullptr);
 }
 
-TEST_F(ReportedDotsTest, ASwapDropsOnlyThoseOfOtherComparisons) {
+TEST_F(DotsToAdoptTest, ASwapDropsOnlyThoseOfOtherComparisons) {
   const OwnedContainer copy = Write(Change::Put("v", kNoExpiry));
-  ReportedDots own = Watch();
-  const ReportedDots other = Watch();
+  DotsToAdopt own = Watch();
+  const DotsToAdopt other = Watch();
   ASSERT_TRUE(own.KeepDuring([&] { return Merge(copy.get()); }));
   ASSERT_NE(own.dots(), nullptr);
   EXPECT_EQ(*own.dots(), writer_.vnode().received);
   EXPECT_EQ(other.dots(), nullptr);
 }
 
-TEST_F(ReportedDotsTest, TheyCountOnlyUnderTheActorThatReportedThem) {
+TEST_F(DotsToAdoptTest, TheyCountOnlyUnderTheActorThatReportedThem) {
   Write(Change::Put("v", kNoExpiry));
-  ReportedDots reported = Watch();
+  DotsToAdopt reported = Watch();
   reported.KeepIfOf(writer_.vnode().actor);
   EXPECT_NE(reported.dots(), nullptr);
   reported.KeepIfOf(ActorId{1});
   EXPECT_EQ(reported.dots(), nullptr);
 }
 
-TEST_F(ReportedDotsTest, TheWatchEndsWithTheReport) {
-  ReportedDots reported = Watch();
+TEST_F(DotsToAdoptTest, TheWatchEndsWithTheReport) {
+  DotsToAdopt reported = Watch();
   EXPECT_TRUE(late_.store.merger().late_writes().Watches(partition()));
   reported = {};
   EXPECT_FALSE(late_.store.merger().late_writes().Watches(partition()));
 }
 
 }  // namespace
-}  // namespace cartwheel::cluster::reported_dots_test
+}  // namespace cartwheel::cluster::dots_to_adopt_test

@@ -1,4 +1,4 @@
-#include "server/calls/dirty_reads.h"
+#include "server/calls/dirty_quorum_reads.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,8 +11,8 @@ namespace cartwheel::server {
 // ---- at the node that has read
 
 // A client that asks for R=1 wants no other node to be waited for.
-void DirtyReads::NoteWriter(const cluster::KeyRef& ref, cluster::Partition partition,
-                            const cluster::Levels& levels, Writers& writers) {
+void DirtyQuorumReads::NoteWriter(const cluster::KeyRef& ref, cluster::Partition partition,
+                                  const cluster::Levels& levels, Writers& writers) {
   if (levels.r == 1 || IsPlanted(Mutation::kAnswersDirtyReads)) return;
   const bool may_be_writing = node_.writes().MayHaveAnyOf(partition);
   if (!may_be_writing && vnodes_.LastReceiptOf(partition) == found_clean_[partition]) return;
@@ -27,8 +27,8 @@ void DirtyReads::NoteWriter(const cluster::KeyRef& ref, cluster::Partition parti
 }
 
 // The context of a large collection says nothing about its items.
-void DirtyReads::NoteMerged(const cluster::KeyRef& ref, const cluster::Container& merged,
-                            const cluster::Levels& levels, Writers& writers) {
+void DirtyQuorumReads::NoteMerged(const cluster::KeyRef& ref, const cluster::Container& merged,
+                                  const cluster::Levels& levels, Writers& writers) {
   const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
   if (!merged.paging && merged.context.empty()) return;
   const auto received = [&](cluster::ActorId actor) {
@@ -38,7 +38,7 @@ void DirtyReads::NoteMerged(const cluster::KeyRef& ref, const cluster::Container
   NoteWriter(ref, partition, levels, writers);
 }
 
-void DirtyReads::Delay(CallResult result, const Writers& writers, cluster::Time now) {
+void DirtyQuorumReads::Delay(CallResult result, const Writers& writers, cluster::Time now) {
   Delayed read{std::move(result), writers, vnodes_.receipts(), now.monotonic_us + kPatienceUs};
   std::erase_if(read.writers, [&](auto writer) { return writers_[writer].clean == read.receipts; });
   if (read.writers.empty()) return results_.push_back(std::move(read.result));
@@ -48,7 +48,7 @@ void DirtyReads::Delay(CallResult result, const Writers& writers, cluster::Time 
   ++total_;
 }
 
-void DirtyReads::Ask() {
+void DirtyQuorumReads::Ask() {
   for (auto& [node, writer] : writers_) {
     if (writer.wanted <= writer.asked) continue;
     const cluster::AwaitWrites question{writer.asked = vnodes_.receipts()};
@@ -60,7 +60,7 @@ void DirtyReads::Ask() {
   }
 }
 
-void DirtyReads::On(cluster::NodeId from, const cluster::WritesEnded& message) {
+void DirtyQuorumReads::On(cluster::NodeId from, const cluster::WritesEnded& message) {
   Writer& writer = writers_[from];
   writer.clean = std::clamp(message.number, writer.clean, writer.asked);
   for (Delayed& read : delayed_) {
@@ -73,11 +73,11 @@ void DirtyReads::On(cluster::NodeId from, const cluster::WritesEnded& message) {
 
 // ---- at the writer
 
-void DirtyReads::On(cluster::NodeId from, const cluster::AwaitWrites& message) {
+void DirtyQuorumReads::On(cluster::NodeId from, const cluster::AwaitWrites& message) {
   questions_.push_back({from, message.number, node_.writes().Mark()});
 }
 
-void DirtyReads::Answer() {
+void DirtyQuorumReads::Answer() {
   auto next = questions_.begin();
   for (; next != questions_.end() && node_.writes().HaveEnded(next->mark); ++next) {
     const cluster::WritesEnded answer{next->number};
@@ -92,12 +92,12 @@ void DirtyReads::Answer() {
 
 // ---- links and time
 
-void DirtyReads::PeerDown(cluster::NodeId peer) {
+void DirtyQuorumReads::PeerDown(cluster::NodeId peer) {
   std::erase_if(questions_, [peer](const Question& question) { return question.from == peer; });
   On(peer, cluster::WritesEnded{UINT64_MAX});
 }
 
-void DirtyReads::Committed(bool committed, cluster::Time now) {
+void DirtyQuorumReads::Committed(bool committed, cluster::Time now) {
   if (std::exchange(must_ask_, false)) {
     for (Delayed& read : delayed_) {
       Reply& reply = read.result.reply;
@@ -112,7 +112,7 @@ void DirtyReads::Committed(bool committed, cluster::Time now) {
     On(delayed_[0].writers[0], cluster::WritesEnded{delayed_[0].receipts});
 }
 
-int64_t DirtyReads::NextDeadline() const {
+int64_t DirtyQuorumReads::NextDeadline() const {
   if (must_ask_) return 0;
   return delayed_.empty() ? INT64_MAX : delayed_[0].until_us;
 }

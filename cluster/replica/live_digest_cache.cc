@@ -1,4 +1,4 @@
-#include "cluster/replica/live_digests.h"
+#include "cluster/replica/live_digest_cache.h"
 
 #include <bit>
 #include <string_view>
@@ -30,14 +30,15 @@ uint64_t HashOfItemBytes(const PackedElements& items, const Context& context) {
 
 }  // namespace
 
-std::optional<uint64_t> LiveDigests::Of(const PackedElements& items, const Context& context) const {
+std::optional<uint64_t> LiveDigestCache::Of(const PackedElements& items,
+                                            const Context& context) const {
   if (items.count < kLeastItemsNoted || slots_.empty()) return DigestOfLive(items);
   const uint64_t of_bytes = HashOfItemBytes(items, context);
   const Slot& slot = slots_[of_bytes % kDigestSlots];
   return slot.of_bytes == of_bytes ? slot.live : DigestOfLive(items);
 }
 
-void LiveDigests::Note(const PackedElements& items, const Context& context, uint64_t live) {
+void LiveDigestCache::Note(const PackedElements& items, const Context& context, uint64_t live) {
   if (items.count < kLeastItemsNoted) return;
   slots_.resize(kDigestSlots);
   const uint64_t of_bytes = HashOfItemBytes(items, context);

@@ -1,4 +1,4 @@
-#include "cluster/replica/live_digests.h"
+#include "cluster/replica/live_digest_cache.h"
 
 #include <string>
 
@@ -7,7 +7,7 @@
 #include "cluster/record/container_codec.h"
 #include "cluster/record/merkle_tree.h"
 
-namespace cartwheel::cluster::live_digests_test {
+namespace cartwheel::cluster::live_digest_cache_test {
 namespace {
 
 // A list of one actor, with a table of actors of its own.
@@ -30,10 +30,10 @@ struct StoredList {
   PackedElements packed;
 };
 
-TEST(LiveDigests, AnswerFromMemoryOnlyForTheSameDots) {
+TEST(LiveDigestCache, AnswerFromMemoryOnlyForTheSameDots) {
   constexpr uint64_t kNoted = 42;
   StoredList list(ActorId{7});
-  LiveDigests digests;
+  LiveDigestCache digests;
   EXPECT_EQ(digests.Of(list.packed, list.whole.context), DigestOfLive(list.whole));
   digests.Note(list.packed, list.whole.context, kNoted);
   EXPECT_EQ(digests.Of(list.packed, list.whole.context), kNoted);
@@ -50,4 +50,4 @@ TEST(LiveDigests, AnswerFromMemoryOnlyForTheSameDots) {
 }
 
 }  // namespace
-}  // namespace cartwheel::cluster::live_digests_test
+}  // namespace cartwheel::cluster::live_digest_cache_test

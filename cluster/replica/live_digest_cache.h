@@ -14,7 +14,7 @@
 
 namespace cartwheel::cluster {
 
-class LiveDigests {
+class LiveDigestCache {
  public:
   // Returns DigestOfLive(items). `context` is that of their record.
   std::optional<uint64_t> Of(const PackedElements& items, const Context& context) const;

@@ -1,4 +1,4 @@
-#include "cluster/replica/reported_dots.h"
+#include "cluster/replica/dots_to_adopt.h"
 
 #include <algorithm>
 
@@ -8,13 +8,13 @@
 
 namespace cartwheel::cluster {
 
-void ReportedDots::KeepIfOf(ActorId actor) {
+void DotsToAdopt::KeepIfOf(ActorId actor) {
   if (dots() != nullptr && report_->word->actor != actor) report_->word.reset();
 }
 
-ReportedDots LateWrites::Watch(Partition partition, std::optional<OwnerWord> word) {
+DotsToAdopt LateWrites::Watch(Partition partition, std::optional<OwnerWord> word) {
   if (!word) return {};
-  ReportedDots reported;
+  DotsToAdopt reported;
   reported.report_ = std::make_unique<Report>();
   reported.report_->partition = partition;
   reported.report_->word = std::move(word);

@@ -21,13 +21,13 @@ namespace cartwheel::server {
 // The writers that the reply of a read waits for. It is empty if the read is clean.
 using Writers = std::vector<cluster::NodeId>;
 
-class DirtyReads {
+class DirtyQuorumReads {
  public:
   // Reads must go on beside a slow writer. A write gives a slow owner up after half of this time.
   static constexpr int64_t kPatienceUs = 40'000;
 
   // All references must outlive this object.
-  DirtyReads(cluster::Node& node, cluster::Vnodes& vnodes, CallResults& results)
+  DirtyQuorumReads(cluster::Node& node, cluster::Vnodes& vnodes, CallResults& results)
       : node_(node), vnodes_(vnodes), results_(results) {}
 
   // Adds the key's writer to `writers` if the read that has found `merged` is dirty.
