@@ -3,8 +3,8 @@
 //
 // A stand-in can keep a hinted value after the owners have deleted it and forgotten the tombstone.
 // Such a value looks like a new one, except that the owners have received its dot. So the read asks
-// the owners which of the stand-ins' dots they have received (docs/versions.md: R14). The answer of
-// an owner that rebuilds can be as old, and is treated like a stand-in's record.
+// the owners which of the stand-ins' dots they have received (docs/internals/versions.md: R14). The
+// answer of an owner that rebuilds can be as old, and is treated like a stand-in's record.
 #pragma once
 
 #include <optional>

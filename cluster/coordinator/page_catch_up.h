@@ -1,7 +1,7 @@
 // Helps with the read of a large collection, which is too large to be sent and merged as a whole.
 // Each replica that is asked sends the pages that the coordinator's own replica lacks, and they are
 // merged there. Only then does that replica's answer count towards R. The command then runs on the
-// coordinator's replica (docs/versions.md: R13).
+// coordinator's replica (docs/internals/versions.md: R13).
 //
 // If many pages have changed, a replica sends them in several parts. One read asks for the next
 // part, and other reads of the key wait for it. A coordinator that is not an owner gets all pages

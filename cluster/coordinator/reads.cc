@@ -15,9 +15,9 @@ namespace cartwheel::cluster {
 namespace {
 
 // COPY and RENAME replace all items of a large collection by one write to the root, which changes
-// `cleared` (docs/versions.md: R15). If two answers differ in `cleared`, one of them may be older
-// than the new pages, so the read begins again. It does so at most this often: a replica that still
-// differs then has simply missed the write.
+// `cleared` (docs/internals/versions.md: R15). If two answers differ in `cleared`, one of them may
+// be older than the new pages, so the read begins again. It does so at most this often: a replica
+// that still differs then has simply missed the write.
 constexpr uint64_t kMostAttemptsForCleared = 2;
 bool DiffersInCleared(const Container* answer, const Container& others) {
   return answer != nullptr && answer->paging && others.paging &&
@@ -377,7 +377,7 @@ bool Reads::TakeAnswer(Request& request, NodeId from, const ReadReply& message, 
   if (message.pages && container != nullptr && !owns)
     container = &with_pages.emplace(Sync(*container, message.pages->pages));
   // A stand-in, and an owner that rebuilds, may hold values that the other owners have deleted, and
-  // whose tombstones they have forgotten (docs/versions.md: R14).
+  // whose tombstones they have forgotten (docs/internals/versions.md: R14).
   const bool may_be_old = container != nullptr &&
                           (is_owner ? !message.complete : !IsPlanted(Mutation::kBelievesOldHints));
   // If this node is an owner, it gets only the pages that it lacks, and `container` is just the

@@ -69,8 +69,8 @@ void RegionStream::Send(RequestId write, const KeyRef& ref, const Effect& effect
 }
 
 // The copy may be old, and hold values that the owners have since deleted and forgotten. Only a
-// complete owner can recognize such values (docs/versions.md: R1). So an owner that is not known to
-// be complete gets this node's record instead of the copy.
+// complete owner can recognize such values (docs/internals/versions.md: R1). So an owner that is
+// not known to be complete gets this node's record instead of the copy.
 void RegionStream::PassOn(const Replicate& message, Partition partition,
                           const std::function<bool(NodeId)>& is_carried, Time now) {
   if (IsPlanted(Mutation::kPassesNothingOn)) return;

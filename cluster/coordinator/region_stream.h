@@ -1,4 +1,5 @@
-// Sends this node's writes to the other regions, as a rule in the background (docs/regions.md).
+// Sends this node's writes to the other regions, as a rule in the background
+// (docs/internals/regions.md).
 //
 // One copy goes to each region, to the owner that coordinates the key there. That owner stores it,
 // answers, and passes it on to the other owners of its region, again through its RegionStream.

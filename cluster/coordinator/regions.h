@@ -1,6 +1,6 @@
-// The part of a Node that deals with the other regions (docs/regions.md). It sends this node's
-// writes to them, lets clients wait until the writes have arrived, and knows which node of the home
-// region makes the decisions on a key.
+// The part of a Node that deals with the other regions (docs/internals/regions.md). It sends this
+// node's writes to them, lets clients wait until the writes have arrived, and knows which node of
+// the home region makes the decisions on a key.
 //
 // The Node passes writes, messages, changes of links and the time to it, as to its other parts.
 #pragma once
@@ -44,7 +44,7 @@ class Regions {
   // may then have later ones without earlier ones, since hints and repair go key by key.
   bool IsIncomplete(Partition partition) const;
   // Returns which owners may change a key's expiry without knowing of a write that this node makes
-  // now (Rivals in effect.h). docs/versions.md has the rules for such changes (R17).
+  // now (Rivals in effect.h). docs/internals/versions.md has the rules for such changes (R17).
   Rivals RivalsOf(Partition partition, size_t w) const;
 
   // --- The steps of a write that this node coordinates, in the order of their calls

@@ -1,6 +1,6 @@
-// Keeps an OwnTeam for each team in which this node is an owner (docs/terms-and-leases.md). It
-// finds the team of a partition or of a message, and calls the
-// teams before and after the commit of each turn.
+// Keeps an OwnTeam for each team in which this node is an owner
+// (docs/internals/terms-and-leases.md). It finds the team of a partition or of a message, and calls
+// the teams before and after the commit of each turn.
 #pragma once
 
 #include <array>

@@ -29,12 +29,13 @@ std::optional<Container> ApplyCopy(const Container* local, Container copy,
                                    const ReceivedDots& received, const Floor& floor);
 
 // Whether `received` has every number of every interval of the context. It is not enough to check
-// the last number of an interval, since that may be a write to another page (docs/versions.md: R8).
+// the last number of an interval, since that may be a write to another page
+// (docs/internals/versions.md: R8).
 bool IsAllReceived(const Context& context, const ReceivedDots& received);
 
 // Drops each fully reset entry of the items' counters if every owner has received both the entry's
-// last increment and its reset (docs/versions.md: R10). Entries of former actors (floor.h) stay.
-// Returns whether any entry was dropped.
+// last increment and its reset (docs/internals/versions.md: R10). Entries of former actors
+// (floor.h) stay. Returns whether any entry was dropped.
 bool ForgetResetCounts(Container& container, const Floor& floor);
 
 // Whether the record is a deletion that every owner has seen, so that it can be forgotten. A record

@@ -1,7 +1,8 @@
 // The names of block records: the intents and outcomes of spanning blocks
-// (docs/spanning-blocks.md), and the job and the parcels of a restore (docs/restores.md). Such a
-// record is a string of database 0, so it is replicated, repaired and moved like any other. No
-// client can name it, and it is neither counted, listed, evicted nor in the feed.
+// (docs/internals/spanning-blocks.md), and the job and the parcels of a restore
+// (docs/internals/restores.md). Such a record is a string of database 0, so it is replicated,
+// repaired and moved like any other. No client can name it, and it is neither counted, listed,
+// evicted nor in the feed.
 //
 //   kBlockRecordPrefix, a hash tag in the key's partition, '}', u8 kind, u64 scope, u64 block,
 //   u8 database, the key

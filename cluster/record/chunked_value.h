@@ -1,5 +1,6 @@
 // A string or a Bloom filter whose bytes are the items of a collection (chunks.h), so that pages
-// hold them. Commands read and write it by offsets, as they do a plain one (docs/versions.md: R18).
+// hold them. Commands read and write it by offsets, as they do a plain one
+// (docs/internals/versions.md: R18).
 //
 // A string has an *anchor*, an item without a name that never changes, and the series 1. Its last
 // chunk ends where the string does. A filter has a head (layer_head.h) and a series for each layer.

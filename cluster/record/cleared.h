@@ -1,6 +1,6 @@
 // The *cleared* dots of a large collection: items with these dots are deleted, even if a page still
-// holds them (docs/versions.md: R11). A deletion of the collection clears dots everywhere. A *trim*
-// clears them in one range of places, such as the beginning of a stream.
+// holds them (docs/internals/versions.md: R11). A deletion of the collection clears dots
+// everywhere. A *trim* clears them in one range of places, such as the beginning of a stream.
 //
 // Paging::cleared has them, and the *drafts*, collections that are not shown yet (R15):
 //

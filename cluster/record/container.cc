@@ -31,7 +31,8 @@ uint64_t Note(Container& container, Dot dot) {
 }
 
 // Returns `since` for Counter::Add, raised beyond the actor's entries that are fully reset. The
-// increment then begins a new entry, and the reset ones can be forgotten (docs/versions.md: R10).
+// increment then begins a new entry, and the reset ones can be forgotten
+// (docs/internals/versions.md: R10).
 uint64_t SinceOfItem(const Counter& counter, Dot dot, uint64_t since) {
   if (IsPlanted(Mutation::kContinuesResetCounts)) return since;
   for (const Counter::Entry& entry : counter.entries()) {

@@ -141,8 +141,8 @@ struct Page {
 
 struct Paging {
   // Empty, or the *cleared* dots and the *drafts*, encoded as cleared.h says. An item with a
-  // cleared dot is deleted, even if a page still holds it (docs/versions.md: R11). The items of a
-  // draft are not shown yet (R15).
+  // cleared dot is deleted, even if a page still holds it (docs/internals/versions.md: R11). The
+  // items of a draft are not shown yet (R15).
   std::string cleared;
   // Only in a message: the pages that travel with the root.
   std::vector<Page> pages;
@@ -150,7 +150,8 @@ struct Paging {
   // none has. It is kRemains instead of a kChunkedString without its anchor.
   Type type = Type::kString;
   // Only in a record: intervals that cover the *strays*. These are the dots of items that are in
-  // the pages here, but were not added to the partition's received dots (docs/versions.md: R8).
+  // the pages here, but were not added to the partition's received dots
+  // (docs/internals/versions.md: R8).
   Context strays;
 
   bool operator==(const Paging&) const = default;

@@ -40,7 +40,7 @@ class Counter {
     Sums total;  // all increments of the entry; total.number >= first.number
     Sums reset;  // the part of `total` that is reset; reset.number <= total.number
     // Used only in the counter of an item: a write that was made with knowledge of `reset`, or
-    // Dot{} if no such write is noted yet (docs/versions.md: R10).
+    // Dot{} if no such write is noted yet (docs/internals/versions.md: R10).
     Dot reset_by{};
 
     Dot last() const { return {first.actor, total.number}; }

@@ -1,4 +1,5 @@
-// A delta is the short form of a copy: it has only what one write changed (docs/versions.md: R9).
+// A delta is the short form of a copy: it has only what one write changed
+// (docs/internals/versions.md: R9).
 //
 // The receiver makes the whole copy from the delta and its own record, and compares a digest. So a
 // delta gives exactly the whole copy, or is refused (P33).

@@ -110,7 +110,7 @@ const ElementCounter* FindCounter(const ElementCounters& counters, Type type,
 ElementCounter& MakeCounter(ElementCounters& counters, Type type, std::string_view name);
 // Merges the counters of two containers, whose contexts are `of_a` and `of_b`. An entry is dropped
 // if one container lacks it although its context covers the entry's last increment. The entry was
-// then reset and forgotten in that container (docs/versions.md: R10).
+// then reset and forgotten in that container (docs/internals/versions.md: R10).
 ElementCounters SyncCounters(const ElementCounters& a, const Context& of_a,
                              const ElementCounters& b, const Context& of_b);
 // Calls Counter::Reset for each item in `seen`. Creates the item's counter if `counters` lacks it.

@@ -44,8 +44,9 @@ struct ElementsChange {
   // Whether the change first removes all that the key holds, because the key is new or overwritten.
   bool replaces = false;
   bool has_siblings = false;  // several of `puts` have the same name
-  // A collection that is written in slices is a draft, which no command sees (docs/versions.md:
-  // R15). The change that ends the draft has no items, and replaces what the key held.
+  // A collection that is written in slices is a draft, which no command sees
+  // (docs/internals/versions.md: R15). The change that ends the draft has no items, and replaces
+  // what the key held.
   enum class Draft : uint8_t { kNone, kBegins, kGoesOn, kEnds };
   Draft draft = Draft::kNone;
   // The collection's new expiry. Without `replaces` only a small collection can get one, and

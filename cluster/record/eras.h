@@ -1,7 +1,7 @@
 // A key that has expired here may live on in a region that is cut off, where a client has lifted
 // the expiry in time. So a write during a network partition does not remove the expired data. It
-// begins a new *era* of the key, and the expired data stay hidden beside it (docs/versions.md:
-// R17).
+// begins a new *era* of the key, and the expired data stay hidden beside it
+// (docs/internals/versions.md: R17).
 //
 // Each actor that writes in the new era first puts a *mark*: an element of the type kExpiry with
 // the time of that write. The actor's later dots belong to the new era, and all other dots to the

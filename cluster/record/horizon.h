@@ -1,5 +1,5 @@
 // The horizon of a partition: the writes for which some owners have stopped waiting for another
-// owner (docs/versions.md: R16). They keep neither hints nor tombstones for these writes.
+// owner (docs/internals/versions.md: R16). They keep neither hints nor tombstones for these writes.
 //
 // Invariant: a replica that has received all writes within the horizon has seen every deletion that
 // was forgotten. A replica that lacks one may still hold deleted data, and is *behind* the horizon.

@@ -1,8 +1,8 @@
 // A large collection as a root and pages, each a container and a record of its own.
 //
 // The context of a page holds for every part of the page's range. So a page can be cut at any
-// place, and each part gets the whole context (docs/versions.md: R7). Pages with one context can
-// be joined again.
+// place, and each part gets the whole context (docs/internals/versions.md: R7). Pages with one
+// context can be joined again.
 #pragma once
 
 #include <cstddef>

@@ -9,7 +9,7 @@
 //
 // A change of the expiry gives a value a new dot, which a concurrent deletion does not cover. So a
 // deletion can also retract a value. The dot's number is then a hash that identifies the value, and
-// is larger than all times (docs/versions.md: R17).
+// is larger than all times (docs/internals/versions.md: R17).
 #pragma once
 
 #include <cstdint>

@@ -22,7 +22,7 @@ DotList DotsOfVersions(const Container& container) {
 
 DotList DotsShownBy(const Container& container) {
   // In a root, an interval may end with a write to a page that has not come with the root. That
-  // write must not count as received (docs/versions.md: R8).
+  // write must not count as received (docs/internals/versions.md: R8).
   if (container.paging) return DotsOfVersions(container);
   DotList dots = SessionDots(container.context);
   const DotList live = DotsOfVersions(container);

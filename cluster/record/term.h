@@ -1,4 +1,5 @@
-// Terms, and the numbers of the decisions that are made under them (docs/terms-and-leases.md).
+// Terms, and the numbers of the decisions that are made under them
+// (docs/internals/terms-and-leases.md).
 //
 // A majority of a team promises each term to one coordinator at most. The number of a
 // decision begins with its term, so later decisions have larger numbers whatever the clocks say.

@@ -1,4 +1,5 @@
-// Which members are absent, and which of those this node has *given up* (docs/versions.md: R16).
+// Which members are absent, and which of those this node has *given up*
+// (docs/internals/versions.md: R16).
 //
 // For an absent owner a node keeps hints, tombstones, and collections that have expired. These
 // share one budget of bytes. Past the budget, or when its disk is full, the node gives up every

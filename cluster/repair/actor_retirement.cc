@@ -10,7 +10,7 @@ namespace cartwheel::cluster {
 namespace {
 
 // Adds the actors that the first tombstones of pages and roots name. A hinted page comes without
-// dots (docs/versions.md: R8), so a stand-in's actor may be known from nowhere else.
+// dots (docs/internals/versions.md: R8), so a stand-in's actor may be known from nowhere else.
 void AddActorsOfTombstones(RecordStore& records, Partition partition, std::set<ActorId>& actors) {
   constexpr size_t kMostLoaded = 16;
   size_t loaded = 0;

@@ -97,7 +97,7 @@ std::optional<size_t> HintDelivery::Send(NodeId node, const Hint& hint, RequestI
   DotList dots = hint.dots;
   // The receiver counts `dots` as received, so they may name only writes that this record brings in
   // full. A root or a page may hold only a part of a write, and so is sent without dots
-  // (docs/versions.md: R8).
+  // (docs/internals/versions.md: R8).
   const auto gone = [&](Dot dot) { return container->paging || !container->context.Covers(dot); };
   dots.erase(std::remove_if(dots.begin(), dots.end(), gone), dots.end());
   peers_.Send(node,

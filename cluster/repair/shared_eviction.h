@@ -1,5 +1,5 @@
-// The owners of a partition evict keys together (docs/versions.md: R4). If each chose by itself,
-// they would evict different keys, and read repair would bring each evicted key back.
+// The owners of a partition evict keys together (docs/internals/versions.md: R4). If each chose by
+// itself, they would evict different keys, and read repair would bring each evicted key back.
 //
 // The *chooser* is the partition's first healthy owner. An owner that needs room asks the chooser,
 // which picks keys by the eviction policy. The chooser evicts them, and tells all other owners:

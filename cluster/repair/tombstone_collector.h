@@ -1,9 +1,9 @@
 // Owners report their received dots to each other (OwnerWord), a few partitions at a time and only
 // where these have changed. They report all when a link comes up, and a partition sooner after
 // TellSoon. From these reports (bases.h) this class concludes three things:
-// - Which tombstones can be forgotten: those that every owner has seen (docs/versions.md: R3),
-//   except for owners that are given up (absences.h). tombstones.h lists their records. Where that
-//   list is incomplete, this class walks over all records, slowly while it finds no tombstone.
+// - Which tombstones can be forgotten: those that every owner has seen, except for owners that are
+//   given up (docs/internals/versions.md: R3; absences.h). tombstones.h lists their records. Where
+//   that list is incomplete, this class walks over all records, slowly while it finds no tombstone.
 // - Whether this node's data went back in time unnoticed. That is so if other owners have received
 //   writes of this node that it does not remember making.
 // - Whether a replica that rebuilds is complete. It is if it lacks no reported write, as in a new

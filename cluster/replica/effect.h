@@ -25,7 +25,8 @@ struct Decision {
   DecisionNumber number = 0;
 };
 
-// Which owners may change a key's expiry without knowing of this write (docs/versions.md: R17).
+// Which owners may change a key's expiry without knowing of this write (docs/internals/versions.md:
+// R17).
 enum class Rivals : uint8_t {
   kNone,
   kFar,      // the owners in other regions, until this write's copy reaches them

@@ -1,5 +1,5 @@
 // Decides when the replica of a partition becomes a new *incarnation*, which means that it takes a
-// new actor (docs/versions.md: R5).
+// new actor (docs/internals/versions.md: R5).
 //
 // A dot must never name two writes. So a replica takes a new actor whenever its data may have gone
 // back in time, and also rebuilds if writes may be missing.

@@ -287,7 +287,7 @@ void ItemWriter::ChangePage(LargeCollection& large, PageRange range, const Eleme
 
 // Joins a page that has lost items with its smaller neighbour, if both are small. So the first page
 // of a queue just runs empty. `bytes` are those of its items. A context whose writes are all
-// received holds for every place (docs/versions.md: R7).
+// received holds for every place (docs/internals/versions.md: R7).
 void ItemWriter::JoinIfSmall(LargeCollection& large, PageRange range, size_t bytes) {
   const PageDirectory& directory = large.directory;
   const PageDirectory::Entry here = directory.At(range.first);
@@ -358,7 +358,7 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
 
 // A few items are removed by writes to their pages. With many items, one write to the root marks
 // all received dots as cleared, which removes their items. Then only the strays, items whose dots
-// do not count as received here, need writes to their pages (docs/versions.md: R11).
+// do not count as received here, need writes to their pages (docs/internals/versions.md: R11).
 void ItemWriter::RemoveAll(LargeCollection& large) {
   const Partition partition = large.partition();
   if (records_->ownership().alone)

@@ -1,6 +1,6 @@
 // Makes a command's changes of items in this node's replica: in the record of their key, or in the
-// pages of a large collection. It gives the writes their dots (docs/versions.md: R8), and remembers
-// the pages that other nodes need a copy of.
+// pages of a large collection. It gives the writes their dots (docs/internals/versions.md: R8), and
+// remembers the pages that other nodes need a copy of.
 #pragma once
 
 #include <functional>

@@ -430,7 +430,7 @@ void KeyWriter::WritePaged(const Change& change, std::optional<Type> shown) {
 }
 
 // Tries to encode the change as a delta that other nodes apply in place, directly to their stored
-// bytes (docs/versions.md: R9). Returns false if that is not possible or not allowed.
+// bytes (docs/internals/versions.md: R9). Returns false if that is not possible or not allowed.
 bool KeyWriter::SendsInPlace(const ElementsChange& change) {
   effect_.is_in_place = options_.may_be_in_place && options_.seen == nullptr &&
                         items_.EncodeInPlace(record_, change, effect_.delta);
@@ -439,7 +439,7 @@ bool KeyWriter::SendsInPlace(const ElementsChange& change) {
 
 // Adds items to a draft, which holds the hidden items of an unfinished write in slices. A new
 // draft begins with a dot that belongs to no item. When the root later lists that dot as cleared,
-// the draft ends and its items become visible (docs/versions.md: R15).
+// the draft ends and its items become visible (docs/internals/versions.md: R15).
 void KeyWriter::WriteDraft(const ElementsChange& items) {
   if (!record_.container.paging || record_.state == StoredRecord::State::kDamaged)
     items_.Split(record_);

@@ -2,8 +2,8 @@
 //
 // Invariant: a write that is lost here does not count as received. Otherwise its absence would look
 // like a deletion, which would spread to the other owners. It is unknown which writes a damaged
-// record held, so the whole partition forgets its received dots and rebuilds (docs/versions.md:
-// R5).
+// record held, so the whole partition forgets its received dots and rebuilds
+// (docs/internals/versions.md: R5).
 #pragma once
 
 #include <bitset>

@@ -275,7 +275,8 @@ bool PageMerger::MergePart(PageRange range, Container theirs, bool is_finer) {
   merged_.was_lost |= rule_ == Rule::kRemoves && DigestOfLive(both) != their_live;
   if (exists && both == here) return true;
   // This replica may be the only one that knows how much of a count a deletion has reset
-  // (docs/versions.md: R11). `may_differ` leads to a comparison, which tells the other owners.
+  // (docs/internals/versions.md: R11). `may_differ` leads to a comparison, which tells the other
+  // owners.
   const bool has_cleared_counts =
       !both.element_counters.empty() && !large_->cleared.everywhere().actors().empty();
   merged_.may_differ |= has_cleared_counts && DigestOfLive(both) != DigestOfLive(theirs);

@@ -1,5 +1,6 @@
 // Applies another node's write to this replica. The write comes as a whole copy, as a delta from
-// which the whole copy is rebuilt, or as a delta that is applied in place (docs/versions.md: R9).
+// which the whole copy is rebuilt, or as a delta that is applied in place
+// (docs/internals/versions.md: R9).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Erases the tombstones whose deletion every owner has seen (docs/versions.md: R3). The caller
-// passes the floor, which says which writes every owner has received.
+// Erases the tombstones whose deletion every owner has seen (docs/internals/versions.md: R3). The
+// caller passes the floor, which says which writes every owner has received.
 #pragma once
 
 #include <cstddef>

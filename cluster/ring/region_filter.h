@@ -1,5 +1,6 @@
 // Splits the owners of a partition by region. A row of the owner table has the owners of all
-// regions, but a node counts its quorums only among the owners of one region (docs/regions.md).
+// regions, but a node counts its quorums only among the owners of one region
+// (docs/internals/regions.md).
 //
 // Regions are numbered in the order of their names.
 #pragma once

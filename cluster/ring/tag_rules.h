@@ -1,8 +1,8 @@
 // Tag rules give keys a hash tag that they do not spell, so that keys which are used together have
-// one slot (docs/tag-rules.md). The rules are a part of the topology.
+// one slot (docs/members.md). The rules are a part of the topology.
 //
 // A change of the rules gives keys other stored names (stored_name.h). It goes through the store in
-// batches, and the members agree on each step (docs/retagging.md).
+// batches, and the members agree on each step (docs/internals/retagging.md).
 // Invariant: a key that is not paused exists under no other name than Tagging::StoredNameOf.
 //
 // All functions take either name of a key.

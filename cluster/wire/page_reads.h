@@ -1,6 +1,6 @@
 // The parts of Read and ReadReply that are for a large collection. Besides the key's root, the
 // coordinator asks a replica for the pages that have a write which the coordinator lacks
-// (docs/versions.md: R13).
+// (docs/internals/versions.md: R13).
 #pragma once
 
 #include <cstdint>

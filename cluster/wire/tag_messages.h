@@ -1,4 +1,4 @@
-// The messages with which members learn tag rules and change them (docs/retagging.md).
+// The messages with which members learn tag rules and change them (docs/internals/retagging.md).
 #pragma once
 
 #include <cstdint>

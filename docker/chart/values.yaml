@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values.
+# docs/install.md explains these values.
 
 # The image of `make docker`, under the name that your nodes can pull.
 image: cartwheel:latest

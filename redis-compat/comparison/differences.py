@@ -273,7 +273,7 @@ TABLE = {
     "EXPIRETIME": (near(2), _CLOCK), "PEXPIRETIME": (near(2000), _CLOCK),
     "HTTL": (each_near(1), _CLOCK), "HPTTL": (each_near(2000), _CLOCK),
     "XPENDING": (pending_entries, _CLOCK), "XINFO CONSUMERS": (stream_info, _CLOCK),
-    "XINFO STREAM": (stream_info, "there is no radix tree; docs/streams.md"),
+    "XINFO STREAM": (stream_info, "there is no radix tree; docs/types.md"),
     "TIME": (same_type, _CLOCK), "LASTSAVE": (same_type, _CLOCK),
     "KEYS": (any_order, _ORDER), "PUBSUB CHANNELS": (any_order, _ORDER),
     "PUBSUB SHARDCHANNELS": (any_order, _ORDER),
@@ -375,7 +375,7 @@ NOT_SENT = {
     "bytes over 127 outside of strings in scripts": "LuaJIT takes them for letters; docs/scripts.md",
     "RESTORE of the versions 11 to 80": "of later Redis and Valkey, which the reference refuses",
     "ranges of words where scores differ": "Redis says that the result is unspecified; the runner looks at the scores",
-    "places on the eastern or northern edge": "Redis misses them in some searches; docs/collections.md",
+    "places on the eastern or northern edge": "Redis misses them in some searches; docs/types.md",
     "places that are equally far away": "their order is that of the C library's qsort",
     "RESTORE of a string longer than its payload": "Redis takes the version for its end",
 }

@@ -1,5 +1,5 @@
 // The keys that spanning blocks hold at this coordinator, and the calls that wait for such a key or
-// for one with an intent (docs/spanning-blocks.md).
+// for one with an intent (docs/internals/spanning-blocks.md).
 //
 // A call waits for an older holder, and takes the key from a younger one ("wound-wait" of
 // Rosenkrantz, Stearns and Lewis, 1978). So no blocks wait for each other in a circle, and the
@@ -53,8 +53,8 @@ class Holds {
   const KeyMap<Holder>& held() const { return held_; }
   size_t records() const { return records_.all().size(); }
 
-  // While `holds_all` is true, a moment (docs/moments.md) holds all keys. Only the steps that end
-  // blocks go on.
+  // While `holds_all` is true, a moment (docs/internals/moments.md) holds all keys. Only the steps
+  // that end blocks go on.
   void HoldAll(bool holds_all) { holds_all_ = holds_all; }
   bool holds_all() const { return holds_all_; }
 

@@ -1,5 +1,6 @@
 // Holds a client's request back while a change of the tag rules has paused one of its keys
-// (docs/retagging.md). It waits for each step so long that another member can take that over.
+// (docs/internals/retagging.md). It waits for each step so long that another member can take that
+// over.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Begins the calls of this node's clients, each connection's in their order (docs/pipelines.md).
+// Begins the calls of this node's clients, each connection's in their order
+// (docs/internals/pipelines.md).
 //
 // A call that may not begin yet (pipeline_order.h) waits here. So does one that comes back refused
 // while others are under way. Waiting calls that change their team often go as one *batch*: a

@@ -29,7 +29,7 @@ bool KnowsAll(const cluster::Container& own, const cluster::Container& merged) {
 
 // Whether this replica has a newer root than `merged`, one that replaces the collection's items,
 // while some peer has sent only a part of its pages. The quorum's answers may then lack pages that
-// belong to the new root, so the read has to begin again (docs/versions.md: R15).
+// belong to the new root, so the read has to begin again (docs/internals/versions.md: R15).
 bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Container& merged) {
   const auto is_partial = [](const auto& told) { return told.second.began != 0; };
   return own != nullptr && std::ranges::any_of(own->told, is_partial) &&
@@ -215,8 +215,8 @@ bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
 // ---- asking the replicas
 
 // Whether the call's changes depend on what it reads, so that the empty answer of a stand-in must
-// not count (docs/versions.md: R14). With `dyn-undecided` a decision does not need this: the
-// operator has chosen to let decisions go on with whatever nodes can be reached.
+// not count (docs/internals/versions.md: R14). With `dyn-undecided` a decision does not need this:
+// the operator has chosen to let decisions go on with whatever nodes can be reached.
 bool ReadPhase::NeedsKnowledge(const CoordinatedCall& call) const {
   if (call.access == Access::kRead || IsPlanted(Mutation::kCountsBlankStandIns)) return false;
   if (config_.dyn_undecided && OrderingOf(*call.command, call.args) == Ordering::kLinearizable)
@@ -485,7 +485,7 @@ void ReadPhase::Borrow(const cluster::KeyRef& ref, const cluster::Container& mer
 
 // Whether the answers for the key have to be merged into this node's record. On a node that is no
 // complete owner, a live record always needs the merge: the owners may have deleted the key, even
-// though their answers name no dot that this node lacks (docs/versions.md: R14).
+// though their answers name no dot that this node lacks (docs/internals/versions.md: R14).
 bool ReadPhase::NeedsMerge(const CoordinatedCall& call, size_t key) {
   const cluster::KeyRef& ref = call.request.keys[key];
   const auto own = store_.LoadContainer(ref, loaded_);

@@ -61,7 +61,7 @@ CallStage WritePhase::Run(CoordinatedCall& call, cluster::Time now) {
   call.sliced = std::move(outcome.sliced);
   // An SADD that finds its member writes nothing, so it is correct only if the member really
   // exists. If fewer than R owners have answered, such a command reads once more, and the empty
-  // answers of stand-ins then do not count (docs/versions.md: R14).
+  // answers of stand-ins then do not count (docs/internals/versions.md: R14).
   if (call.sliced == nullptr && plan.empty() && call.reads.is_sloppy &&
       call.command->HasFlag(kDenyOom) && !std::exchange(call.reads.needs_knowledge, true)) {
     call.result.reply = {};

@@ -1,5 +1,5 @@
 // Says when a connection's next call in a cluster may begin, so that its calls take effect in their
-// order (docs/pipelines.md).
+// order (docs/internals/pipelines.md).
 //
 // A *line* is the connection's unanswered calls to one team at one node. A call is *free* if none
 // is under way, and *follows* if all are in its team's line. Any other call waits, whatever its

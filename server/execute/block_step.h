@@ -1,6 +1,6 @@
-// The steps of a spanning block (docs/spanning-blocks.md), as its gateway sends them to the
-// coordinators of its keys. A step is an internal command in the form of a block (block.h), so it
-// is forwarded, gets its term and goes into the team's log as any decision does:
+// The steps of a spanning block (docs/internals/spanning-blocks.md), as its gateway sends them to
+// the coordinators of its keys. A step is an internal command in the form of a block (block.h), so
+// it is forwarded, gets its term and goes into the team's log as any decision does:
 //
 //   command name, head, number of keys, the keys, body
 #pragma once

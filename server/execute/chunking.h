@@ -1,5 +1,5 @@
-// Chooses the form of a string or Bloom filter when some of its bytes change (docs/versions.md:
-// R18).
+// Chooses the form of a string or Bloom filter when some of its bytes change
+// (docs/internals/versions.md: R18).
 //
 // A change of a plain value takes a fraction of the CPU, but each flush and backup writes that
 // value whole. So a value of medium length stays plain only while a *credit* pays for those writes.

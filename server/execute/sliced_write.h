@@ -3,7 +3,7 @@
 //
 // The items gather in a draft of the destination, which no command sees on any node. The last slice
 // ends the draft, replaces what the destination held, and deletes the source of a move, all in one
-// commit. If the command is cut short, its keys are as they were (docs/versions.md: R15).
+// commit. If the command is cut short, its keys are as they were (docs/internals/versions.md: R15).
 #pragma once
 
 #include <boost/container/small_vector.hpp>

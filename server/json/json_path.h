@@ -1,4 +1,4 @@
-// A parsed path into a JSON document (docs/json.md). It is a JSONPath such as $..a[?(@.b>1)], or a
+// A parsed path into a JSON document (docs/types.md). It is a JSONPath such as $..a[?(@.b>1)], or a
 // *legacy* path such as .a.b, for which commands reply with one value.
 #pragma once
 

@@ -16,7 +16,7 @@ struct JsonRules {
 
   uint64_t most_bytes = 512UL << 20;  // of a document's items
   int most_depth = kDeepest;
-  bool is_of_valkey = false;   // the dialect (docs/json.md)
+  bool is_of_valkey = false;   // the dialect (docs/types.md)
   bool packs_arrays = true;    // and long strings; false while a member has release 0.4
   bool moves_elements = true;  // false while another node may change them
   // It times regular expressions. Without one, each counts for the most that it may take.

@@ -367,7 +367,7 @@ inline constexpr Command kClusterRows[] = {
      .syntax = "<LIST | ADD pattern [tag] [DB index] | DEL pattern [DB index]>",
      .summary =
          "Lists the tag rules, which keep keys in one slot, or plans that one comes or goes.",
-     .note = "CLUSTER COMMIT carries it out. See docs/tag-rules.md."},
+     .note = "CLUSTER COMMIT carries it out. See docs/members.md."},
     {.name = "cluster|verify",
      .arity = -2,
      .flags = kAdmin | kStale,

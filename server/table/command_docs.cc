@@ -67,7 +67,7 @@ struct TableLine {
 constexpr std::string_view kComplexity = R"(
 ## Complexity that differs from Redis's
 
-*n* is the number of items of a [large collection](collections.md#large-collections), or the length of a string. Work
+*n* is the number of items of a [large collection](types.md#large-collections), or the length of a string. Work
 *in slices* lets commands on other keys go on.
 
 | commands | here | Redis |
@@ -81,7 +81,7 @@ constexpr std::string_view kComplexity = R"(
 | LTRIM, XTRIM | O(1) for the whole pages that go, then O(removed pages) in slices | O(removed blocks of items) |
 | WATCH in a cluster | the first one at a node: O(n) | O(1) |
 | a command on several keys that are on different nodes | O(n) of each collection that its node does not own | refused by Redis Cluster |
-| APPEND, SETBIT, SETRANGE | O(1), but O(n) for the first one [after a flush](strings.md) | O(1) |
+| APPEND, SETBIT, SETRANGE | O(1), but O(n) for the first one [after a flush](types.md#plain-strings-and-chunks) | O(1) |
 )";
 
 // "client|id" as CLIENT ID.

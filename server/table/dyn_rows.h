@@ -363,7 +363,7 @@ inline constexpr Command kDynRows[] = {
      .syntax = "key value",
      .summary = "Returns a fencing token if the key has this value, and nil otherwise.",
      .note = "The token is an integer above all tokens of earlier holders of the lock "
-             "([consistency.md](consistency.md#fencing-tokens))."},
+             "([clients.md](clients.md#fencing-tokens))."},
     {.name = "dyn.version",
      .arity = 2,
      .flags = kReadOnly | kFast,

@@ -1,4 +1,4 @@
-"""The rows that may pass the limits of the census (census.py). docs/performance.md has the reason for each kind."""
+"""The rows that may pass the limits of the census (census.py). docs/internals/costs.md has the reasons."""
 import re
 from dataclasses import dataclass
 

@@ -22,5 +22,5 @@ def broken_links(page):
 
 
 top = Path(sys.argv[1])
-pages = [*top.glob("*.md"), *top.glob("docs/*.md"), *top.glob("*/README.md")]
+pages = [*top.glob("*.md"), *top.glob("docs/**/*.md"), *top.glob("*/README.md"), *top.glob("tests/*/README.md")]
 sys.exit("\n".join(link for page in pages for link in broken_links(page)) or (0 if pages else "there is no page"))

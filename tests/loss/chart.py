@@ -1,4 +1,4 @@
-"""Draws the table of docs/loss.md: what was served during each nemesis, and what was lost."""
+"""Draws the table of docs/performance.md: what was served during each nemesis, and what was lost."""
 
 NAMES = {"halves": "cut in two", "ring": "partial cuts", "isolated": "one cut off", "one-way": "one-way cut",
          "links": "broken links", "gateway-links": "other links", "short-cuts": "short cuts",

@@ -6,7 +6,7 @@ adds. In the middle a nemesis; then the end is waited for and everything is read
 under the same nemesis at the same time, a Redis Cluster of three primaries and three replicas. Needs root.
 
     make loss                                      two rounds of everything, about eleven minutes, then the tables
-    make loss LOSS=--document                      the same, and the figures go into docs/loss.md
+    make loss LOSS=--document                      the same, and the figures go into docs/performance.md
     make loss LOSS="--runs 10"                     ten rounds
     make loss LOSS="--modes siblings --nemeses halves,kill --systems cartwheel"
     make loss LOSS=--quick                         one round of two nemeses, a minute
@@ -43,7 +43,7 @@ PROBE_SECONDS = 0.5
 PROMISED = [mode for mode in Cartwheel.modes if mode != "get-set"]  # what Cartwheel may not lose
 DECIDING = ["queue", "script", "transfer", "append"]
 REMOVE_EVERY = 3  # of the writes of a client, so that its collection grows
-PAGE = os.path.join(ROOT, "docs", "loss.md")
+PAGE = os.path.join(ROOT, "docs", "performance.md")
 COLUMNS = """\
 - attempted, acknowledged, lost: writes, over all runs; lost: acknowledged, and missing at the end when read through any
   one of the clients. Counters: acknowledged less the value, if positive. An error or time-out is no acknowledgement.
@@ -278,7 +278,7 @@ def parse_arguments():
     parser.add_argument("--server", default=Cartwheel.binary, help="the cartwheel-server to test")
     parser.add_argument("--keep", action="store_true", help="data and logs of all runs, below build/loss-*")
     parser.add_argument("--quick", action="store_true", help="one round of halves and kill, 5 s each")
-    parser.add_argument("--document", action="store_true", help="the figures replace those of docs/loss.md")
+    parser.add_argument("--document", action="store_true", help="the figures replace those of docs/performance.md")
     parser.add_argument("--canary", action="store_true", help="every check has to fail")
     options = parser.parse_args()
     if options.quick:

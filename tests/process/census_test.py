@@ -28,7 +28,7 @@ class Cases(unittest.TestCase):
         self.assertLess({"XADD", "XINFO GROUPS"}, set(commands_without_case(client, without_streams)))
 
     def test_each_exception_has_a_case_and_a_reason_in_the_manual(self):
-        manual = (ROOT / "docs" / "performance.md").read_text()
+        manual = (ROOT / "docs" / "internals" / "costs.md").read_text()
         rows = [Row(f"{shape.name}: {case}", 3, form, 100_000)
                 for shape in SHAPES for case in shape.cases for form in forms_of(case)]
         for kind in EXCEPTIONS:

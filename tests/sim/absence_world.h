@@ -1,7 +1,7 @@
-// Owners that stay away while the others write, delete, expire and evict (docs/versions.md: R16). A
-// node is killed, paused or cut off, or a whole region is cut off and goes on by itself. Mostly the
-// budget for it is so small that it is given up. Each key has one writer at a time, so every reply
-// is known.
+// Owners that stay away while the others write, delete, expire and evict
+// (docs/internals/versions.md: R16). A node is killed, paused or cut off, or a whole region is cut
+// off and goes on by itself. Mostly the budget for it is so small that it is given up. Each key has
+// one writer at a time, so every reply is known.
 //
 //   A1  what is kept for an absent owner stays within the budget
 //   A2  no read in a region shows what a majority there has deleted, whenever an owner comes back

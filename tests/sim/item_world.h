@@ -3,8 +3,8 @@
 // compare, tell what they have received, and forget.
 //
 // After each step a replica has to show exactly what the oracle says (item_oracle.h). That checks
-// R8, R10, R12, P31, P32, P34 and P36 of docs/versions.md. Lost disks, moves and clients that wait
-// are in the large world (world.h).
+// R8, R10, R12, P31, P32, P34 and P36 of docs/internals/versions.md. Lost disks, moves and clients
+// that wait are in the large world (world.h).
 #pragma once
 
 #include "tests/sim/world.h"

@@ -3,7 +3,7 @@
 // Owners catch up, fetch, compare, sweep, forget and start again, all in parts.
 //
 // The oracle knows what each write has added and removed. That checks R7 to R11, R13 and P31 to P38
-// of docs/versions.md. Lost disks and changing owners are in the large world (world.h).
+// of docs/internals/versions.md. Lost disks and changing owners are in the large world (world.h).
 #pragma once
 
 #include "tests/sim/world.h"

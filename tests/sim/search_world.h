@@ -3,7 +3,7 @@
 // compared with what the documents may have been (search_history.h).
 //
 // The seed chooses how long a search takes, whether there are leases, and whether there is a second
-// region. docs/search-design.md has the properties F1 to F9.
+// region. docs/internals/search-design.md has the properties F1 to F9.
 #pragma once
 
 #include "tests/sim/world.h"

@@ -85,7 +85,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot write its log, data file or backup."
-          description: Its log says why, and docs/durability.md what to do.
+          description: Its log says why, and docs/troubleshooting.md what to do.
       - alert: CartwheelDiskLostData
         expr: increase(cartwheel_silently_lost_records_total[1h]) > 0 or increase(cartwheel_damaged_records_found_total[1h]) > 0 or cartwheel_log_damaged_bytes > 0
         labels: {severity: warning}

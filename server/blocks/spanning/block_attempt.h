@@ -1,5 +1,5 @@
 // One attempt of a spanning block, at its gateway: it sends actions to the branches of their keys,
-// and ends with a two-phase commit (docs/spanning-blocks.md).
+// and ends with a two-phase commit (docs/internals/spanning-blocks.md).
 //
 // The gateway stores nothing. If it fails at any moment, the holds time out, and the Recovery ends
 // the block as its outcome says.

@@ -1,5 +1,5 @@
-// Lets the siblings of a key come with it when it gets another tag (docs/retagging.md), or is
-// restored.
+// Lets the siblings of a key come with it when it gets another tag (docs/internals/retagging.md),
+// or is restored.
 //
 // Dots belong to a partition, so each sibling is written anew. A hidden one keeps the time of its
 // write, and so stays hidden and in its order.

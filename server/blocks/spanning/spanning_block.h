@@ -1,5 +1,6 @@
 // Runs one script, transaction or command on keys of several teams, at the node of its client
-// (docs/spanning-blocks.md). It makes attempts until one commits, or until it has to give up.
+// (docs/internals/spanning-blocks.md). It makes attempts until one commits, or until it has to give
+// up.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-// The layer of spanning blocks (docs/spanning-blocks.md) as one part of the server. It hands the
-// inputs of the turn to the blocks of this node's clients, to the Branches and to the Recovery.
+// The layer of spanning blocks (docs/internals/spanning-blocks.md) as one part of the server. It
+// hands the inputs of the turn to the blocks of this node's clients, to the Branches and to the
+// Recovery.
 #pragma once
 
 #include <cstdint>

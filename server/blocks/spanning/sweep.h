@@ -1,5 +1,6 @@
-// One step of the work that the intents on flush keys stand for (docs/spanning-blocks.md). It
-// deletes some of their keys. For a restore it then writes the keys of a parcel (docs/restores.md).
+// One step of the work that the intents on flush keys stand for
+// (docs/internals/spanning-blocks.md). It deletes some of their keys. For a restore it then writes
+// the keys of a parcel (docs/internals/restores.md).
 //
 // Each intent goes with the last of its work, or stores how far it has got. So a step may be
 // repeated, and one that comes too late changes nothing.

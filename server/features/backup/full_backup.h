@@ -1,6 +1,6 @@
-// A full backup in the making (docs/moments.md). It reads on from each moment in turn, so no node
-// keeps a snapshot for more than a few seconds. It also takes the changes of the partitions that it
-// has begun. So its pieces add up to the last of these moments.
+// A full backup in the making (docs/internals/moments.md). It reads on from each moment in turn, so
+// no node keeps a snapshot for more than a few seconds. It also takes the changes of the partitions
+// that it has begun. So its pieces add up to the last of these moments.
 #pragma once
 
 #include <cstdint>

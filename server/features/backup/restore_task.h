@@ -1,4 +1,4 @@
-// A restore, from its plan to its end (docs/restores.md).
+// A restore, from its plan to its end (docs/internals/restores.md).
 #pragma once
 
 #include <memory>

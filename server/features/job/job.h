@@ -1,4 +1,5 @@
-// The restore or import that runs in the cluster, as its block record has it (docs/restores.md).
+// The restore or import that runs in the cluster, as its block record has it
+// (docs/internals/restores.md).
 #pragma once
 
 #include <cstdint>

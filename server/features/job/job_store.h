@@ -1,5 +1,6 @@
-// Reads and writes the block records of a job: its own, and its parcels (docs/restores.md). Each
-// call is exact. After an error it may still have had its effect.
+// Reads and writes the block records of a job: its own, and its parcels
+// (docs/internals/restores.md). Each call is exact. After an error it may still have had its
+// effect.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// This node's part in the cluster's one job (docs/restores.md). It tells whether it runs that job,
-// and clears up after a runner that is gone.
+// This node's part in the cluster's one job (docs/internals/restores.md). It tells whether it runs
+// that job, and clears up after a runner that is gone.
 #pragma once
 
 #include <cstdint>

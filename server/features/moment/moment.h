@@ -1,5 +1,6 @@
 // Takes a *moment*: the records of all nodes of this region, frozen at a state that the cluster has
-// had (docs/moments.md). The nodes keep it while this object lives. MomentReader reads it.
+// had (docs/internals/moments.md). The nodes keep it while this object lives. MomentReader reads
+// it.
 #pragma once
 
 #include <cstdint>

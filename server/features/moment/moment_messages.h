@@ -1,6 +1,7 @@
-// What nodes say to each other about moments (docs/moments.md), backups and jobs. The order of the
-// kinds, of their fields and of the enumerators is part of the protocol. A later release may add to
-// their ends. Fields that are missing at the end of a message have their defaults.
+// What nodes say to each other about moments (docs/internals/moments.md), backups and jobs. The
+// order of the kinds, of their fields and of the enumerators is part of the protocol. A later
+// release may add to their ends. Fields that are missing at the end of a message have their
+// defaults.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// This node's part in the moments that it or other nodes take (docs/moments.md). It holds writes
-// back, freezes its records, and answers with their pieces until the moment is released.
+// This node's part in the moments that it or other nodes take (docs/internals/moments.md). It holds
+// writes back, freezes its records, and answers with their pieces until the moment is released.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
-// Search as one part of the server (docs/search-design.md). It hands the inputs of the turn to the
-// classes of this folder, and shares the turn's time out among them. Without an index it does
-// nothing.
+// Search as one part of the server (docs/internals/search-design.md). It hands the inputs of the
+// turn to the classes of this folder, and shares the turn's time out among them. Without an index
+// it does nothing.
 #pragma once
 
 #include <cstdint>

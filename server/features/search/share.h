@@ -1,4 +1,5 @@
-// One owner's *share* of a search: its answer for some partitions (docs/search-design.md).
+// One owner's *share* of a search: its answer for some partitions
+// (docs/internals/search-design.md).
 //
 // It waits until its replica has each acknowledged write of these, and its index has what the
 // replica has. Afterwards it waits until all that it may have seen is released. It refuses if it

@@ -1,5 +1,5 @@
 // Answers the questions of a Retagger: which keys of the batch this node has, and whether it is
-// done with them (docs/retagging.md).
+// done with them (docs/internals/retagging.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Takes a change of the tag rules from step to step (docs/retagging.md).
+// Takes a change of the tag rules from step to step (docs/internals/retagging.md).
 //
 // The proposer does that. Any member takes over a pause that lasts too long. Several can be at work
 // at once: the members agree on only one next step, and a key moves in one atomic block.

@@ -7,8 +7,8 @@
 // With other regions, it waits until their writes are here (region_drain.h), and then asks the
 // peers once more.
 // 3. It waits for the leases of this node's partitions, which show that no earlier write is missing
-// here (docs/terms-and-leases.md: E1). Where a lease does not come, a write is missing that no node
-// is going to send, so it has the owners compare those partitions.
+// here (docs/internals/terms-and-leases.md: E1). Where a lease does not come, a write is missing
+// that no node is going to send, so it has the owners compare those partitions.
 // 4. It waits until the replicas have acknowledged all keys that changed.
 // 5. It asks each replica whether commands have failed there.
 //

@@ -1,4 +1,5 @@
-// What clients see while an owner is away for long, and when it is back (docs/versions.md: R16).
+// What clients see while an owner is away for long, and when it is back
+// (docs/internals/versions.md: R16).
 #include <string>
 
 #include <gmock/gmock.h>

@@ -1,4 +1,5 @@
-// Indexes in whole servers. The numbers are those of the properties in docs/search-design.md.
+// Indexes in whole servers. The numbers are those of the properties in
+// docs/internals/search-design.md.
 #include "server/features/search/search.h"
 
 #include <set>
