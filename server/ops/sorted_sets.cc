@@ -60,6 +60,11 @@ std::string_view CheckZAddOptions(const ZAddOptions& options, Args pairs) {
 }
 
 // Redis takes the options of ZADD in a ZINCRBY, too.
+// Whether sums of such numbers are the same in any order.
+bool AddsExactly(double number) {
+  return std::fabs(number) <= 0x1p50 && number == std::trunc(number);
+}
+
 ParseResult ParseScores(Args args, bool increments, OperationRequest& request) {
   Args pairs = args.subspan(2);
   ZAddOptions options = TakeZAddOptions(pairs);
@@ -165,8 +170,12 @@ void Apply(const ZIncrByOp& op, const OpInput& in, OpOutput& out) {
   const bool changes = !old || old->score != sum;
   // The increments of several nodes add up only as long as their sums stay finite.
   constexpr double kLargestCounted = 0x1p960;  // a node writes fewer than 2^62 times
+  // A counter adds up the increments apart from the score, and so rounds otherwise than Redis. That
+  // is worth it only where another owner may be counting too.
+  const bool may_count = in.concurrency != Concurrency::kNone ||
+                         (AddsExactly(op.delta) && AddsExactly(old ? old->score : 0));
   const bool adds_up =
-      !op.writes_sum && std::isfinite(sum) && std::fabs(op.delta) <= kLargestCounted;
+      !op.writes_sum && may_count && std::isfinite(sum) && std::fabs(op.delta) <= kLargestCounted;
   if (changes && adds_up) set.AddScore(op.member, op.delta);
   if (changes && !adds_up) set.Put({.name = op.member, .score = sum});
   if (changes) out.Tell({kSortedSetEvents, "zincr"});

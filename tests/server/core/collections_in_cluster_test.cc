@@ -1,11 +1,13 @@
 // What clients and operators see of collections in a cluster. tests/sim/item_world.h has the rules
 // of concurrent commands.
+#include <array>
 #include <map>
 #include <string>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/random.h"
 #include "tests/server/cluster_tester.h"
 
 namespace cartwheel::server::collections_in_cluster_test {
@@ -81,6 +83,24 @@ TEST_F(CollectionsInACluster, ResetCountsGoThoughTheKeyIsNeverQuiet) {
   EXPECT_EQ(Run("HGET k f"), "\"1\"");
   for (size_t owner = 0; owner < 3; ++owner) {
     EXPECT_LT(StoredAt(owner).element_counters.at(0).counter.entries().size(), kRounds / 2U);
+  }
+}
+
+TEST(IncrementsInACluster, GiveTheScoresOfOneNode) {
+  for (const size_t nodes : {3, 5}) {
+    ClusterTester cluster(nodes);
+    ServerTester alone;
+    Random random(nodes);
+    constexpr std::array kScores = {"0.1", "0.7", "-0.3", "1", "3", "1e20", "-1e20", "1e-9"};
+    for (int step = 0; step < 600; ++step) {
+      const std::string name = std::to_string(random.Below(6));
+      const std::string score = kScores[random.Below(kScores.size())];
+      const std::array changes = {"ZINCRBY z " + score, std::string("ZINCRBY z 2"),
+                                  "ZADD z " + score};
+      const std::string change = changes[random.Below(changes.size())] + ' ' + name;
+      for (const std::string& line : {change, std::string("ZRANGE z 0 -1 WITHSCORES")})
+        ASSERT_EQ(cluster.Run(random.Below(nodes), line), alone.Run("client", line)) << change;
+    }
   }
 }
 
