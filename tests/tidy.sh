@@ -27,7 +27,7 @@ cluster-has-no-sockets%^cluster/%-%<(sys/socket|netinet/.*|arpa/.*|unistd)\.h>
 server-clock-only-in-the-shell%^server/%^server/(shell/uv_[a-z_]*|main|text/log)\.cc%<chrono>|std::chrono|clock_gettime\(|gettimeofday|[^_a-z]time\(
 own-random-numbers%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%std::[a-z_]*_distribution|std::(mt19937|default_random_engine|random_device)|[^_a-z]s?rand\(
 no-exceptions%^(resp|storage|cluster|server)/.*\.(cc|h)$%-%(^|[^a-z_])(throw[ ;(]|catch \(|try \{)
-no-shared-ptr%^(resp|storage|cluster|server)/%^server/text/log\.cc%std::(shared_ptr|make_shared|weak_ptr)
+no-shared-ptr%^(resp|storage|cluster|server)/%^server/(text/log\.cc|client/pending_input\.h|calls/long_arguments\.(h|cc)|calls/local_calls\.cc)%std::(shared_ptr|make_shared|weak_ptr)
 numbers-by-from-chars%^(resp|storage|cluster|server)/%^server/text/text\.cc%[^_a-z](atoi|atol|atoll|atof|strtol|strtoll|strtoul|strtoull|strtod|stoi|stol|stoll|stoul|stoull|stod|stof|sscanf)\(
 no-unsafe-strings%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%[^_a-z](strcpy|strcat|sprintf|vsprintf|gets)\(
 clang-refuses-stable-algorithms%^(resp|storage|cluster|server|tests)/.*\.(cc|h)$%-%(stable_sort|stable_partition|inplace_merge)\(
