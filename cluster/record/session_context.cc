@@ -1,5 +1,7 @@
 #include "cluster/record/session_context.h"
 
+#include <utility>
+
 #include "cluster/record/key_hash.h"
 
 namespace cartwheel::cluster {
@@ -22,12 +24,27 @@ const Seen* SessionContext::Find(const KeyRef& ref) {
   key_bytes_ += ref.key.size();
   if (entry.key == ref.key && entry.database == ref.database) {
     entry.seen.Join(seen);
+    if (entry.confirmed != nullptr) entry.confirmed->Join(seen);
   } else {
     entry.database = ref.database;
     entry.key = ref.key;
     entry.seen = seen;
+    entry.confirmed.reset();
   }
   while (size() > kMaxKeys || (key_bytes_ > kMaxKeyBytes && size() > 1)) ForgetOldest();
+}
+
+void SessionContext::LearnOpen(const KeyRef& ref, const Seen& seen) {
+  const Seen* const known = Find(ref);
+  auto confirmed = known == nullptr ? std::make_unique<Seen>() : std::move(newest().confirmed);
+  if (confirmed == nullptr) confirmed = std::make_unique<Seen>(*known);
+  Learn(ref, seen);
+  newest().confirmed = std::move(confirmed);
+}
+
+void SessionContext::DropOpen(const KeyRef& ref) {
+  if (Find(ref) == nullptr || newest().confirmed == nullptr) return;
+  newest().seen = std::move(*std::exchange(newest().confirmed, nullptr));
 }
 
 // Returns an entry for `hash` and makes it the newest. Another key with that hash is forgotten.
@@ -73,6 +90,7 @@ void SessionContext::ForgetOldest() {
   constexpr size_t kKeptForNext = 64;
   if (oldest.key.capacity() > kKeptForNext) oldest.key.shrink_to_fit();
   oldest.seen = {};
+  oldest.confirmed.reset();
   free_.push_back(place);
   // The next request will probably forget the key that is now the oldest, and change a link in the
   // entry after it. So both entries are prefetched.

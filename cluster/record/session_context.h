@@ -10,6 +10,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -40,6 +41,10 @@ class SessionContext {
   // Adds `seen` to what the connection has already seen of the key, and makes the key the last one
   // used. Older keys are forgotten if a limit is exceeded.
   void Learn(const KeyRef& ref, const Seen& seen);
+  // The same for a write that may yet be taken back. Learn confirms it. DropOpen forgets the key's
+  // writes that are not confirmed, since later commands would wait for them in vain.
+  void LearnOpen(const KeyRef& ref, const Seen& seen);
+  void DropOpen(const KeyRef& ref);
 
   size_t size() const { return places_.size(); }
 
@@ -58,8 +63,10 @@ class SessionContext {
     uint64_t hash = 0;
     std::string key{};
     Seen seen{};
+    std::unique_ptr<Seen> confirmed{};  // nullptr if that is all of `seen`
   };
 
+  Entry& newest() { return entries_[entries_.front().older]; }
   void Unlink(Place place);
   void MakeNewest(Place place);
   void ForgetOldest();

@@ -54,11 +54,12 @@ PendingWrites::Call* PendingWrites::On(const cluster::WriteDone& done) {
   // If every member has the write, no later read or write of the client can miss it. The session
   // then need not remember the write.
   const bool is_at_all_nodes = done.is_everywhere && ring_.members().size() == ring_.copies();
+  const cluster::KeyRef ref{write->database, {write->key.data(), write->key.size()}};
   if (done.outcome.kind != Kind::kAcknowledged) {
     if (!call->failure) call->failure = done.outcome;
-  } else if (!is_at_all_nodes) {
-    NoteSeen({write->database, {write->key.data(), write->key.size()}}, write->seen, call->session,
-             call->has_one_key, call->result);
+    if (call->session != nullptr) call->session->DropOpen(ref);
+  } else if (!is_at_all_nodes || (call->session != nullptr && !ring_.is_home())) {
+    NoteSeen(ref, write->seen, call->session, call->has_one_key, call->result);
   }
   if (--call->waiting > 0) return nullptr;
   if (!call->failure) {

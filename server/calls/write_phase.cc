@@ -301,10 +301,11 @@ CallStage WritePhase::MakeAll(CoordinatedCall& call, const Plan& plan, const Req
       pending->writes.reserve(ids.size() - i);
     }
     // The client's next command may reach the home before this entry is released and copied there.
-    if (is_logged && !node_.ring().is_home() && call.options.session != nullptr)
-      NoteSeen(call.request.keys[plan[i].key], effect_.seen, call.options.session, true,
-               call.result);
-    PendingWrites::AddWrite(*pending, ids[i], call.request.keys[plan[i].key], partition, effect_);
+    const cluster::KeyRef& ref = call.request.keys[plan[i].key];
+    if (is_logged && !node_.ring().is_home() && call.options.session != nullptr &&
+        !effect_.seen.empty() && !cluster::IsBlockRecord(ref.key))
+      call.options.session->LearnOpen(ref, effect_.seen);
+    PendingWrites::AddWrite(*pending, ids[i], ref, partition, effect_);
     effect_.Trim();
   }
   if (call.options.wants_version && call.under_term)

@@ -31,6 +31,21 @@ TEST(SessionContext, WhatIsLearntIsJoinedWithWhatIsKnown) {
   EXPECT_EQ(session.size(), 1u);
 }
 
+TEST(SessionContext, WritesThatAreTakenBackAreForgottenAndTheOthersStay) {
+  SessionContext session;
+  session.Learn({0, "key"}, SeenUpTo(2));
+  for (const uint64_t number : {3, 4, 5}) session.LearnOpen({0, "key"}, SeenUpTo(number));
+  session.Learn({0, "key"}, SeenUpTo(3));
+  EXPECT_EQ(*session.Find({0, "key"}), SeenUpTo(5));
+  for (int failures = 0; failures < 2; ++failures) {
+    session.DropOpen({0, "key"});
+    EXPECT_EQ(*session.Find({0, "key"}), SeenUpTo(3));
+  }
+  session.LearnOpen({0, "new"}, SeenUpTo(6));
+  session.DropOpen({0, "new"});
+  EXPECT_TRUE(session.Find({0, "new"})->empty());
+}
+
 TEST(SessionContext, KeysOfDifferentDatabasesAreDifferent) {
   SessionContext session;
   session.Learn({0, "key"}, SeenUpTo(5));
