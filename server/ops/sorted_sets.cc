@@ -59,12 +59,12 @@ std::string_view CheckZAddOptions(const ZAddOptions& options, Args pairs) {
   return {};
 }
 
-// Redis takes the options of ZADD in a ZINCRBY, too.
 // Whether sums of such numbers are the same in any order.
 bool AddsExactly(double number) {
   return std::fabs(number) <= 0x1p50 && number == std::trunc(number);
 }
 
+// Redis takes the options of ZADD in a ZINCRBY, too.
 ParseResult ParseScores(Args args, bool increments, OperationRequest& request) {
   Args pairs = args.subspan(2);
   ZAddOptions options = TakeZAddOptions(pairs);
