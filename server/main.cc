@@ -94,6 +94,7 @@ storage::Result<std::unique_ptr<storage::Engine>> OpenEngine(const Config& confi
   storage::DurableOptions options;
   options.settings = StorageSettings(config);
   options.stopwatch_us = StopwatchMicros;
+  options.return_freed_memory = ReturnFreedMemory;
   Progress progress("replaying the log", StopwatchMicros());
   options.on_replay = [&](uint64_t done, uint64_t total) {
     progress.Update(done, total, StopwatchMicros());

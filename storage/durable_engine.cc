@@ -443,6 +443,9 @@ void DurableEngine::Tick(int64_t unix_ms, int64_t monotonic_ms) {
   unix_ms_ = unix_ms;
   now_ms_ = monotonic_ms;
   if (state_.last_flush_unix_ms == 0) state_.last_flush_unix_ms = unix_ms;
+  // The layers of a flush took 16 bytes for each key.
+  if (table_.TakeHasRetired() && options_.return_freed_memory != nullptr)
+    options_.return_freed_memory();
   if (!table_.turn_open()) {
     reader_->EndTurn();
     Advance(kReclaimPerTick);

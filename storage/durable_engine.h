@@ -30,6 +30,8 @@ struct DurableOptions {
   LmdbOptions lmdb;
   // Microseconds since any moment, to tell how long flushes and the replay took; may be nullptr.
   int64_t (*stopwatch_us)() = nullptr;
+  // Gives the system the memory that was freed; may be nullptr.
+  void (*return_freed_memory)() = nullptr;
   // Of the disk, kept for deletions when it is full (reserve.h); 0: none.
   uint64_t reserve_bytes = Reserve::kBytes;
   // Hears how many bytes of the log the start has replayed; may be empty.

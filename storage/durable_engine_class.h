@@ -42,6 +42,10 @@ class DurableEngine : public Engine {
   std::optional<std::string_view> Get(Keyspace keyspace, std::string_view key) override;
   std::optional<Found> Find(Keyspace keyspace, std::string_view key,
                             Neighbours* neighbours) override;
+  void Peek(Keyspace keyspace, std::span<const std::string_view> keys,
+            std::span<InMemory> found) const override {
+    table_.turn_open() ? Engine::Peek(keyspace, keys, found) : table_.Peek(keyspace, keys, found);
+  }
   void NoteSound(Keyspace keyspace, std::string_view key) override {
     table_.NoteSound(keyspace, key);
   }

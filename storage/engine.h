@@ -153,6 +153,14 @@ struct Persistence {
   std::vector<std::string> damage;
 };
 
+// What an engine knows of a key without a look at the disk.
+struct InMemory {
+  enum class State : uint8_t { kValue, kDeleted, kUnknown };
+  State state = State::kUnknown;
+  std::string_view value{};
+  bool is_sound = false;  // as in Engine::Found
+};
+
 class Engine : public Reader {
  public:
   struct Found {
@@ -167,11 +175,18 @@ class Engine : public Reader {
                                     Neighbours* /*neighbours*/) {
     return Get(keyspace, key).transform([](std::string_view value) { return Found{value}; });
   }
+  // Fills in what memory has of each key. All keys are unknown while a batch is open. Several
+  // threads may call it at once, while no other function of the engine runs.
+  virtual void Peek(Keyspace /*keyspace*/, std::span<const std::string_view> /*keys*/,
+                    std::span<InMemory> found) const {
+    for (InMemory& each : found) each = {};
+  }
   // The caller has verified the key's present value.
   virtual void NoteSound(Keyspace /*keyspace*/, std::string_view /*key*/) {}
 
   // Any bytes are a key, empty excluded; keys of any length up to 512 MiB. Values up to 512 MiB + 1
-  // KiB.
+  // KiB. A key takes less memory if it is three bytes, the big-endian XXH3-64 of a name, and that
+  // name.
   virtual void Put(Keyspace keyspace, std::string_view key, std::string_view value) = 0;
   // As Put, for a key that the caller knows to be absent. If it is deleted before the next flush
   // or snapshot, the engine need not keep a tombstone.

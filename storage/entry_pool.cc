@@ -1,20 +1,25 @@
 #include "storage/entry_pool.h"
 
+#include <cstdlib>
+
 #include "storage/poison.h"
 
 namespace cartwheel::storage {
 
 Entry* EntryPool::New(std::string_view key, std::optional<std::string_view> value,
                       uint64_t sequence) {
-  const size_t bytes = Entry::MemoryOf(key.size(), value ? value->size() : 0);
-  if (bytes > Slabs::kLargestBlock) return Entry::New(key, value, sequence);
+  return Entry::NewIn([this](size_t bytes) { return Allocate(bytes); }, key, value, sequence);
+}
+
+void* EntryPool::Allocate(size_t bytes) {
+  if (bytes > Slabs::kLargestBlock) return std::malloc(bytes);
   std::vector<void*>& blocks = spares_[Slabs::SizeClass(bytes)];
-  if (blocks.empty()) return Entry::NewIn(slabs_.Allocate(bytes), key, value, sequence);
+  if (blocks.empty()) return slabs_.Allocate(bytes);
   void* const block = blocks.back();
   blocks.pop_back();
   spare_bytes_ -= bytes;
   ASAN_UNPOISON_MEMORY_REGION(block, bytes);
-  return Entry::NewIn(block, key, value, sequence);
+  return block;
 }
 
 void EntryPool::Free(Entry* entry) {

@@ -32,6 +32,7 @@ class EntryPool {
   size_t slab_bytes() const { return slabs_.bytes(); }
 
  private:
+  void* Allocate(size_t bytes);
   void FreeSpares();
 
   Slabs slabs_;

@@ -15,13 +15,10 @@ Entries Overlay(const Entries& older, const Entries& newer, const RangeMap& newe
   merged.reserve(older.size() + newer.size());
   auto next = newer.begin();
   for (const Entry* entry : older) {
-    while (next != newer.end() && KeyOrder()((*next)->key(), entry->key())) {
-      merged.push_back(*next++);
-    }
-    if (next != newer.end() && (*next)->key() == entry->key()) continue;
-    if (newer_ranges.empty() || newer_ranges.Covering(entry->key()) == nullptr) {
-      merged.push_back(entry);
-    }
+    const Entry::Key key = entry->key();
+    while (next != newer.end() && KeyOrder()((*next)->key(), key)) merged.push_back(*next++);
+    if (next != newer.end() && (*next)->HasKey(key)) continue;
+    if (newer_ranges.empty() || newer_ranges.Covering(key) == nullptr) merged.push_back(entry);
   }
   merged.insert(merged.end(), next, newer.end());
   return merged;

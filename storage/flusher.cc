@@ -1,5 +1,8 @@
 #include "storage/flusher.h"
 
+#include <memory>
+#include <sys/mman.h>
+#include <unistd.h>
 #include <utility>
 
 #include "storage/check.h"
@@ -7,6 +10,18 @@
 #include "storage/mutation.h"
 
 namespace cartwheel::storage {
+namespace {
+
+// The allocator would keep these pages until the thread's next flush: 8 bytes for each key.
+void DiscardPages(std::vector<const Entry*>& entries) {
+  const auto page_bytes = static_cast<size_t>(::getpagesize());
+  void* begin = static_cast<void*>(entries.data());
+  size_t bytes = entries.size() * sizeof(void*);
+  if (std::align(page_bytes, page_bytes, begin, bytes) != nullptr)
+    ::madvise(begin, bytes - bytes % page_bytes, MADV_DONTNEED);
+}
+
+}  // namespace
 
 void Flusher::Start(Job job) {
   Check(!running(), "one flush at a time");
@@ -34,7 +49,7 @@ void Flusher::TellProgress(Persistence& state) const {
 
 void Flusher::Run() {
   const int64_t began = stopwatch_us_ != nullptr ? stopwatch_us_() : 0;
-  const FlushPlan plan = MakeFlushPlan(outcome_->job.generations);
+  FlushPlan plan = MakeFlushPlan(outcome_->job.generations);
   for (const FlushPlan::Changes& changes : plan.changes) {
     outcome_->entries += changes.entries.size();
   }
@@ -42,6 +57,7 @@ void Flusher::Run() {
   if (!IsPlanted(Mutation::kFlushesBeforeLog)) outcome_->flushed = outcome_->job.log_sync.Run();
   if (outcome_->flushed) outcome_->flushed = base_.Flush(plan, outcome_->job.how);
   if (outcome_->flushed) outcome_->removed = RemoveSegments();
+  for (FlushPlan::Changes& changes : plan.changes) DiscardPages(changes.entries);
   if (stopwatch_us_ != nullptr) outcome_->took_us = stopwatch_us_() - began;
 }
 

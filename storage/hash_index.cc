@@ -51,7 +51,7 @@ Entry* HashIndex::Find(std::string_view key, uint64_t hash) const {
       if (slot >> kPointerBits != tag) continue;
       Entry* entry = EntryOf(slot);
       if (entry == nullptr) return nullptr;
-      if (entry->key() == key) return entry;
+      if (entry->HasKey(key)) return entry;
     }
   }
   return nullptr;

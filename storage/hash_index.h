@@ -4,8 +4,8 @@
 // Linear hashing (Litwin, "Linear Hashing: A New Tool for File and Table Addressing", VLDB 1980):
 // an insertion splits at most one bucket, so there is never a moment in which everything moves. A
 // bucket is one cache line of slots, each a pointer and 16 bits of the hash; where it overflows it
-// has further lines behind it. A probe that finds its key reads one line of the index, nearly
-// always, and the entry.
+// has further lines behind it. A probe that finds its key mostly reads one line of the index,
+// and the entry.
 #pragma once
 
 #include <cstddef>
@@ -20,8 +20,8 @@
 
 namespace cartwheel::storage {
 
-// On average. With 4 of 7 slots used about one bucket in ten has a second line.
-inline constexpr size_t kEntriesPerBucket = 4;
+// On average. With 5 of 7 slots used about one key in ten is in a second line.
+inline constexpr size_t kEntriesPerBucket = 5;
 
 class HashIndex {
  public:

@@ -4,17 +4,17 @@
 
 namespace cartwheel::storage {
 
-void Layer::Add(Entry* entry) {
+void Layer::Add(std::string_view key, Entry* entry) {
   entry->ordinal = static_cast<uint32_t>(entries_.size());
   entries_.push_back(entry);
-  runs_.Add(entry->key(), entry->ordinal, entries_);
-  if (!entry->is_tombstone()) gaps_.Fill(entry->key());
+  runs_.Add(key, entry->ordinal, entries_);
+  if (!entry->is_tombstone()) gaps_.Fill(key);
 }
 
-void Layer::Replace(const Entry& old, Entry* fresh) {
+void Layer::Replace(std::string_view key, const Entry& old, Entry* fresh) {
   fresh->ordinal = old.ordinal;
   entries_[old.ordinal] = fresh;
-  if (!fresh->is_tombstone()) gaps_.Fill(fresh->key());
+  if (!fresh->is_tombstone()) gaps_.Fill(key);
 }
 
 void Layer::Truncate(size_t size) {
@@ -52,10 +52,10 @@ void Layer::RemoveNeedless(std::span<Entry* const> tombstones,
 const Entry* Layer::Find(std::string_view key) const {
   runs_.SortTail(entries_);
   for (const SortedRuns::Run& run : runs_.runs()) {
-    const auto item = SortedRuns::LowerBound(run, key, entries_);
-    if (item == run.end()) continue;
-    const Entry* entry = entries_[item->ordinal];
-    if (entry->key() != key) continue;
+    const SortedRuns::Rest rest = SortedRuns::From(run, key, entries_);
+    if (rest.empty()) continue;
+    const Entry* entry = entries_[rest.front().ordinal];
+    if (!entry->HasKey(key)) continue;
     return ranges_.Hides(key, entry->sequence()) ? nullptr : entry;
   }
   return nullptr;
@@ -76,31 +76,32 @@ Layer::Iterator::Iterator(const Layer& layer) : layer_(layer) {
 void Layer::Iterator::Seek(std::string_view key) {
   rests_.clear();
   for (const SortedRuns::Run& run : layer_.runs_.runs()) {
-    const auto from = SortedRuns::LowerBound(run, key, layer_.entries_);
-    if (from != run.end()) rests_.push_back({from, run.end()});
+    const SortedRuns::Rest rest = SortedRuns::From(run, key, layer_.entries_);
+    if (!rest.empty()) rests_.push_back(rest);
   }
   Settle();
 }
 
 void Layer::Iterator::Next() {
-  ++rests_[smallest_].next;
+  rests_[smallest_].pop_front();
   Settle();
 }
 
 // Finds the smallest of the runs' next entries that no range hides.
 void Layer::Iterator::Settle() {
-  for (;; ++rests_[smallest_].next) {
-    const SortedRuns::Item* best = nullptr;
+  for (;; rests_[smallest_].pop_front()) {
+    std::optional<SortedRuns::Item> best;
     for (size_t i = 0; i < rests_.size(); ++i) {
-      const Rest& rest = rests_[i];
-      if (rest.next == rest.end) continue;
-      if (best != nullptr && !SortedRuns::Less(*rest.next, *best, layer_.entries_)) continue;
-      best = &*rest.next;
+      const SortedRuns::Rest& rest = rests_[i];
+      if (rest.empty() || (best && !SortedRuns::Less(rest.front(), *best, layer_.entries_)))
+        continue;
+      best = rest.front();
       smallest_ = i;
     }
-    entry_ = best == nullptr ? nullptr : layer_.entries_[best->ordinal];
-    if (entry_ == nullptr || layer_.ranges_.empty()) return;
-    if (!layer_.ranges_.Hides(entry_->key(), entry_->sequence())) return;
+    entry_ = best ? layer_.entries_[best->ordinal] : nullptr;
+    if (entry_ == nullptr) return;
+    key_.emplace(*entry_);
+    if (layer_.ranges_.empty() || !layer_.ranges_.Hides(*key_, entry_->sequence())) return;
   }
 }
 

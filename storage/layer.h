@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -28,10 +29,10 @@ class Layer {
   Layer(const Layer&) = delete;  // the entries are their owner's
   Layer& operator=(const Layer&) = delete;
 
-  // A key that is not in the layer. Sets entry->ordinal.
-  void Add(Entry* entry);
+  // `key`, which is the entry's, is not in the layer. Sets entry->ordinal.
+  void Add(std::string_view key, Entry* entry);
   // `fresh` takes the place of the entry with its key. Sets fresh->ordinal.
-  void Replace(const Entry& old, Entry* fresh);
+  void Replace(std::string_view key, const Entry& old, Entry* fresh);
   // Undoes a Replace: the entry has its place again.
   void Restore(Entry* entry) {
     entries_[entry->ordinal] = entry;
@@ -79,18 +80,16 @@ class Layer {
     void Next();                          // only while Valid()
     bool Valid() const { return entry_ != nullptr; }
     const Entry& entry() const { return *entry_; }
+    std::string_view key() const { return *key_; }  // of the entry
 
    private:
-    struct Rest {
-      SortedRuns::Run::const_iterator next;
-      SortedRuns::Run::const_iterator end;
-    };
     void Settle();
 
     const Layer& layer_;
-    std::vector<Rest> rests_;  // of each run
-    size_t smallest_ = 0;      // the run that the entry comes from
+    std::vector<SortedRuns::Rest> rests_;  // of each run
+    size_t smallest_ = 0;                  // the run that the entry comes from
     const Entry* entry_ = nullptr;
+    std::optional<Entry::Key> key_;
   };
 
  private:

@@ -31,7 +31,7 @@ void LayerCursor::Next() {
 }
 
 std::string_view LayerCursor::key() const {
-  return source_ == Source::kLayer ? entry_.entry().key() : below_->key();
+  return source_ == Source::kLayer ? entry_.key() : below_->key();
 }
 
 std::string_view LayerCursor::value() const {
@@ -60,26 +60,26 @@ void LayerCursor::Settle() {
       break;
     }
     const Entry& entry = entry_.entry();
-    if (AtBelow() && KeyOrder()(below_->key(), entry.key())) {
+    if (AtBelow() && KeyOrder()(below_->key(), entry_.key())) {
       source_ = Source::kBelow;
       break;
     }
     if (!entry.is_tombstone()) {
-      if (AtBelow() && below_->key() == entry.key()) below_->Next();
+      if (AtBelow() && below_->key() == entry_.key()) below_->Next();
       source_ = Source::kLayer;
       break;
     }
     if (first_deleted == nullptr) first_deleted = &entry;
-    if (gaps_ != nullptr && ++deleted % kMany == 0 && JumpOver(entry)) continue;
-    if (AtBelow() && below_->key() == entry.key()) below_->Next();
+    if (gaps_ != nullptr && ++deleted % kMany == 0 && JumpOver(entry_.key())) continue;
+    if (AtBelow() && below_->key() == entry_.key()) below_->Next();
     entry_.Next();
   }
   if (deleted >= kMany) gaps_->Learn(first_deleted->key(), Valid() ? key() : end_);
 }
 
 // False: no gap is known there.
-bool LayerCursor::JumpOver(const Entry& deleted) {
-  const std::string* const end = gaps_->EndOf(deleted.key());
+bool LayerCursor::JumpOver(std::string_view deleted) {
+  const std::string* const end = gaps_->EndOf(deleted);
   if (end == nullptr) return false;
   if (end->empty()) {
     entry_.SeekEnd();

@@ -30,11 +30,11 @@ class LayerCursor : public Cursor {
   enum class Source : uint8_t { kNone, kLayer, kBelow };
 
   bool IsAskedFor(std::string_view key) const { return end_.empty() || KeyOrder()(key, end_); }
-  bool AtEntry() const { return entry_.Valid() && IsAskedFor(entry_.entry().key()); }
+  bool AtEntry() const { return entry_.Valid() && IsAskedFor(entry_.key()); }
   bool AtBelow() const { return !rest_deleted_ && below_->Valid() && IsAskedFor(below_->key()); }
   void SkipDeletedBelow();
   void Settle();
-  bool JumpOver(const Entry& deleted);
+  bool JumpOver(std::string_view deleted);
 
   const Layer& layer_;
   Gaps* const gaps_;

@@ -25,7 +25,8 @@ int ApplyToBucket(LmdbTransaction& transaction, std::string_view stored, const E
 }
 
 int ApplyEntry(LmdbTransaction& transaction, const Entry& entry) {
-  const StoredKey stored(entry.key());
+  const Entry::Key key = entry.key();
+  const StoredKey stored(key);
   if (const int code = transaction.MakeReady(entry.memory()); code != 0) return code;
   if (stored.is_bucket()) return ApplyToBucket(transaction, stored.view(), entry);
   MDB_val at = ToVal(stored.view());

@@ -13,11 +13,17 @@ constexpr size_t kKeptBytes = 4 << 20;
 void LogBatch::Put(Keyspace keyspace, std::string_view key, std::string_view value, bool remains) {
   deletes_ |= remains;
   puts_ |= !remains && (keyspace == Keyspace::kData || keyspace == Keyspace::kExpiry);
-  AppendOperationHead(LogOperation::Kind::kPut, keyspace, key.size(), value.size(), bytes_);
-  bytes_.append(key);
-  if (value.size() < kLargeValueBytes) {
-    bytes_.append(value);
-  } else {
+  const bool is_large = value.size() >= kLargeValueBytes;
+  const std::string_view copied = is_large ? "" : value;
+  const size_t before = bytes_.size();
+  bytes_.resize_and_overwrite(
+      before + kMostOperationHeadBytes + key.size() + copied.size(), [&](char* begin, size_t) {
+        char* at = PutOperationHead(LogOperation::Kind::kPut, keyspace, key.size(), value.size(),
+                                    begin + before);
+        at += key.copy(at, key.size());
+        return at + copied.copy(at, copied.size()) - begin;
+      });
+  if (is_large) {
     large_.push_back({bytes_.size(), value});
     large_bytes_ += value.size();
   }

@@ -120,13 +120,18 @@ bool IsSoundRecord(const char* header, std::string_view payload) {
   return checksum == Load<uint64_t>(header);
 }
 
+char* PutOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
+                       const std::optional<size_t>& value_bytes, char* at) {
+  *at =
+      static_cast<char>(std::to_underlying(kind) | std::to_underlying(keyspace) << kKeyspaceShift);
+  at = PutVarint(key_bytes, at + 1);
+  return value_bytes ? PutVarint(*value_bytes, at) : at;
+}
+
 void AppendOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
                          const std::optional<size_t>& value_bytes, std::string& to) {
-  char head[1 + 2 * kMostVarintBytes];
-  head[0] =
-      static_cast<char>(std::to_underlying(kind) | std::to_underlying(keyspace) << kKeyspaceShift);
-  char* end = PutVarint(key_bytes, head + 1);
-  if (value_bytes) end = PutVarint(*value_bytes, end);
+  char head[kMostOperationHeadBytes];
+  const char* const end = PutOperationHead(kind, keyspace, key_bytes, value_bytes, head);
   to.append(head, static_cast<size_t>(end - head));
 }
 

@@ -29,6 +29,7 @@
 #include <string_view>
 
 #include "storage/engine.h"
+#include "storage/varint.h"
 
 namespace cartwheel::storage {
 
@@ -77,6 +78,10 @@ struct LogOperation {
 // Appends what comes before the key: value_bytes unless it is a deletion.
 void AppendOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
                          const std::optional<size_t>& value_bytes, std::string& to);
+// The same into kMostOperationHeadBytes at `at`. Returns its end.
+inline constexpr size_t kMostOperationHeadBytes = 1 + 2 * kMostVarintBytes;
+char* PutOperationHead(LogOperation::Kind kind, Keyspace keyspace, size_t key_bytes,
+                       const std::optional<size_t>& value_bytes, char* at);
 
 // Takes the first operation off `payload`; nullopt, changing nothing, at bytes that are none.
 std::optional<LogOperation> TakeOperation(std::string_view& payload);

@@ -28,6 +28,15 @@ class MemoryEngine : public Engine {
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override {
     return Table(keyspace).NewCursor(VersionTable::kNewest);
   }
+  void Peek(Keyspace keyspace, std::span<const std::string_view> keys,
+            std::span<InMemory> found) const override {
+    if (batch_open_) return Engine::Peek(keyspace, keys, found);
+    for (const auto& [key, each] : std::views::zip(keys, found)) {
+      const auto value = tables_[static_cast<size_t>(keyspace)].Get(key, VersionTable::kNewest);
+      each = {value ? InMemory::State::kValue : InMemory::State::kDeleted, value.value_or(""),
+              true};
+    }
+  }
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override {
     Check(!key.empty(), "a key has at least one byte");
     Table(keyspace).Write(key, value, committed_ + 1, Replaced());

@@ -13,8 +13,8 @@ namespace {
 // A larger value is cached only if it pushes out no other: it costs as much memory as hundreds of
 // small ones. Without an entry, each read of a few bytes has to verify all of them.
 constexpr size_t kLargeCachedValueBytes = 64 << 10;
-// A place and an item of a sorted run (layer.h).
-constexpr uint64_t kLayerBytesPerKey = sizeof(Entry*) + sizeof(SortedRuns::Item);
+// A place and a word of a sorted run (layer.h).
+constexpr uint64_t kLayerBytesPerKey = sizeof(Entry*) + sizeof(uint64_t);
 // What may be cached beyond the limit until the end of the turn.
 constexpr uint64_t kCacheSlackShare = 16;
 
@@ -50,27 +50,56 @@ MemoryTable::~MemoryTable() {
 
 inline MemoryTable::Located MemoryTable::Locate(Keyspace keyspace, std::string_view key) {
   Located& last = last_located_[static_cast<size_t>(keyspace)];
-  if (last.entry == nullptr || last.entry->key() != key) {
+  if (last.entry == nullptr || !last.entry->HasKey(key)) {
     last.hash = HashIndex::HashOf(key);
     last.entry = index(keyspace).Find(key, last.hash);
   }
   return last;
 }
 
-MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key) {
-  const RangeMap& ranges = hidden(keyspace);
-  if (Entry* entry = Locate(keyspace, key).entry; entry != nullptr) {
-    if (entry->is_tombstone()) return {State::kDeleted, {}};
-    if (!ranges.empty() && ranges.Hides(key, entry->sequence())) return {State::kDeleted, {}};
-    // Written only when it changes, to leave the cache line clean.
-    if (!entry->referenced()) entry->set_referenced();
-    if (entry->value().size() > HashIndex::kPrefetchedBytes) long_prefetches_ = 2;
-    return {State::kValue, entry->value(), entry->sound()};
+// `entry` is what the index has of the key.
+inline MemoryTable::State MemoryTable::StateOf(Keyspace keyspace, std::string_view key,
+                                               const Entry* entry) const {
+  const RangeMap& ranges = hidden_[static_cast<size_t>(keyspace)];
+  if (entry != nullptr) {
+    const bool is_gone =
+        entry->is_tombstone() || (!ranges.empty() && ranges.Hides(key, entry->sequence()));
+    return is_gone ? State::kDeleted : State::kValue;
   }
   // A deletion that the base store does not know of yet.
-  if (!ranges.empty() && ranges.Hides(key, flushed_until_)) return {State::kDeleted, {}};
-  const bool is_absent = holds_all_ && keyspace == Keyspace::kData;
-  return {is_absent ? State::kDeleted : State::kUnknown, {}};
+  if (!ranges.empty() && ranges.Hides(key, flushed_until_)) return State::kDeleted;
+  return holds_all_ && keyspace == Keyspace::kData ? State::kDeleted : State::kUnknown;
+}
+
+MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key) {
+  Entry* const entry = Locate(keyspace, key).entry;
+  const State state = StateOf(keyspace, key, entry);
+  if (state != State::kValue) return {state, {}};
+  // Written only when it changes, to leave the cache line clean.
+  if (!entry->referenced()) entry->set_referenced();
+  const std::string_view value = entry->value();
+  if (value.size() > HashIndex::kPrefetchedBytes) long_prefetches_ = 2;
+  return {state, value, entry->sound()};
+}
+
+void MemoryTable::Peek(Keyspace keyspace, std::span<const std::string_view> keys,
+                       std::span<Found> found) const {
+  constexpr size_t kKeysAtOnce = 16;
+  const HashIndex& entries = indexes_[static_cast<size_t>(keyspace)];
+  std::array<uint64_t, kKeysAtOnce> hashes;
+  for (size_t first = 0; first < keys.size(); first += kKeysAtOnce) {
+    const size_t count = std::min(kKeysAtOnce, keys.size() - first);
+    for (size_t i = 0; i < count; ++i)
+      entries.Prefetch(hashes[i] = HashIndex::HashOf(keys[first + i]));
+    for (size_t i = 0; i < count; ++i) entries.PrefetchEntry(hashes[i]);
+    for (size_t i = 0; i < count; ++i) {
+      const std::string_view key = keys[first + i];
+      const Entry* const entry = entries.Find(key, hashes[i]);
+      const State state = StateOf(keyspace, key, entry);
+      found[first + i] = state == State::kValue ? Found{state, entry->value(), entry->NotePeek()}
+                                                : Found{state, {}};
+    }
+  }
 }
 
 void MemoryTable::NoteSound(Keyspace keyspace, std::string_view key) {
@@ -143,7 +172,7 @@ void MemoryTable::Splice(Keyspace keyspace, std::string_view key, const Splicing
     return;
   }
   BeginTurn();
-  if (entry->sequence() <= turn_began_after_) {
+  if (!entry->is_of_open_turn()) {
     splicing.EncodeInverseTo(entry->value(),
                              spliced_.emplace_back(Spliced{entry, keyspace, {}}).inverse);
     CountChange(keyspace, 1);
@@ -181,9 +210,10 @@ void MemoryTable::Delete(Keyspace keyspace, std::string_view key) {
 Entry* MemoryTable::Add(Keyspace keyspace, std::string_view key,
                         std::optional<std::string_view> value, bool is_absent) {
   BeginTurn();
-  Entry* entry = pool_.New(key, value, ++sequence_);
+  Entry* entry = pool_.New(key, value, sequence_);
+  entry->set_of_open_turn(true);
   entry_bytes_ += entry->memory();
-  Place(writes_.emplace_back(Write{entry, nullptr, keyspace, false, is_absent}));
+  Place(key, writes_.emplace_back(Write{entry, nullptr, keyspace, false, is_absent}));
   return entry;
 }
 
@@ -192,9 +222,12 @@ bool MemoryTable::IsActive(const Entry& entry) const {
 }
 
 // Puts the entry of a write into the index and the active layer.
-void MemoryTable::Place(Write& write) {
+void MemoryTable::Place(std::string_view key, Write& write) {
   Entry* entry = write.entry;
-  const auto [before, hash] = Locate(write.keyspace, entry->key());
+  const Located& last = last_located_[static_cast<size_t>(write.keyspace)];
+  const auto [before, hash] = last.entry != nullptr && last.entry->IsKnownToShareKey(*entry)
+                                  ? last
+                                  : Locate(write.keyspace, key);
   HashIndex& keys = index(write.keyspace);
   Layer& layer = active_->layer(write.keyspace);
   write.before = before;
@@ -209,10 +242,10 @@ void MemoryTable::Place(Write& write) {
   }
   last_located_[static_cast<size_t>(write.keyspace)].entry = entry;
   if (write.in_place) {
-    layer.Replace(*write.before, entry);
+    layer.Replace(key, *write.before, entry);
     active_->bytes -= write.before->memory();
   } else {
-    layer.Add(entry);
+    layer.Add(key, entry);
     ++active_->keys;
   }
   active_->bytes += entry->memory();
@@ -257,7 +290,7 @@ void MemoryTable::DeleteRange(Keyspace keyspace, std::string_view begin, std::st
   auto& before = ranges_before_[static_cast<size_t>(keyspace)];
   Layer& layer = active_->layer(keyspace);
   if (!before) before = RangesBefore{layer.ranges(), hidden(keyspace)};
-  ++sequence_;
+  sequence_ += 2;  // Seal may raise the writes before it by 1
   deletions_.push_back({keyspace, sequence_, std::string(begin), std::string(end)});
   layer.DeleteRange(begin, end, sequence_);
   hidden(keyspace).Assign(begin, end, sequence_);
@@ -266,7 +299,7 @@ void MemoryTable::DeleteRange(Keyspace keyspace, std::string_view begin, std::st
 
 void MemoryTable::BeginTurn() {
   if (turn_open()) return;
-  turn_began_after_ = sequence_;
+  turn_began_at_ = sequence_;
   NotePlaces();
 }
 
@@ -286,6 +319,7 @@ void MemoryTable::EndTurn() {
 void MemoryTable::Accept() {
   for (const Write& write : writes_) {
     Entry* const entry = write.entry;
+    entry->set_of_open_turn(false);
     if (entry->is_tombstone() && entry->hides_nothing() && !entry->superseded())
       needless_[static_cast<size_t>(write.keyspace)].push_back(entry);
     Entry* before = write.before;
@@ -335,9 +369,13 @@ void MemoryTable::Seal(LogPosition end) {
 
   if (!active_->empty()) {
     for (Layer& layer : active_->layers) layer.Seal();
-    active_->last_sequence = turn_open() ? turn_began_after_ : sequence_;
+    active_->last_sequence = turn_open() ? turn_began_at_ : sequence_;
     active_->end = end;
     sealed_until_ = active_->last_sequence;
+    sequence_ = std::max(sequence_, sealed_until_ + 1);
+    for (const Write& write : writes_) {
+      if (write.entry->sequence() == sealed_until_) write.entry->RaiseSequence();
+    }
     sealed_bytes_ += active_->bytes;
     sealed_keys_ += active_->keys;
     sealed_changes_ += active_->changes;
@@ -346,7 +384,7 @@ void MemoryTable::Seal(LogPosition end) {
   }
 
   NotePlaces();
-  for (Write& write : writes_) Place(write);
+  for (Write& write : writes_) Place(write.entry->key(), write);
   for (auto& before : ranges_before_) {
     if (before) before->layer.Clear();
   }
@@ -379,6 +417,7 @@ void MemoryTable::Flushed(const std::vector<Generation*>& generations) {
     sealed_keys_ -= generation->keys;
     sealed_changes_ -= generation->changes;
     sealed_data_changes_ -= generation->data_changes;
+    flushed_keys_ += generation->keys;
     flushed_until_ = generation->last_sequence;
   }
   if (hidden_until_ != 0) StartSweep();
@@ -390,7 +429,7 @@ void MemoryTable::Free(Entry* entry) {
 }
 
 uint64_t MemoryTable::bytes() const {
-  uint64_t bytes = entry_bytes_ + dirty_keys() * kLayerBytesPerKey;
+  uint64_t bytes = entry_bytes_ + (dirty_keys() + flushed_keys_) * kLayerBytesPerKey;
   for (const HashIndex& index : indexes_) bytes += index.bytes();
   return bytes;
 }
@@ -474,6 +513,8 @@ bool MemoryTable::Retire(size_t effort) {
     next = 0;
     ++generation.retired_layers;
   }
+  flushed_keys_ -= generation.keys;
+  has_retired_ = true;
   sealed_.erase(found);
   return true;
 }

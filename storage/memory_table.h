@@ -21,6 +21,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "storage/engine.h"
@@ -38,13 +39,12 @@ class MemoryTable {
   MemoryTable(const MemoryTable&) = delete;
   MemoryTable& operator=(const MemoryTable&) = delete;
 
-  enum class State : uint8_t { kValue, kDeleted, kUnknown };  // kUnknown: ask the base store
-  struct Found {
-    State state;
-    std::string_view value;
-    bool is_sound = false;  // as in Engine::Found
-  };
+  using Found = InMemory;
+  using State = InMemory::State;  // kUnknown: ask the base store
   Found Find(Keyspace keyspace, std::string_view key);
+  // As Find for each key. It changes nothing but the entries' marks of use (Engine::Peek).
+  void Peek(Keyspace keyspace, std::span<const std::string_view> keys,
+            std::span<Found> found) const;
   void NoteSound(Keyspace keyspace, std::string_view key);
 
   // Brings what Find and a write of these keys look at into the processor's cache.
@@ -98,6 +98,8 @@ class MemoryTable {
   // while there is more than the limit. About `effort` entries are looked at. False when there was
   // nothing to do.
   bool Reclaim(size_t effort);
+  // Whether Reclaim has freed the layers of a generation since the last call.
+  bool TakeHasRetired() { return std::exchange(has_retired_, false); }
   // Gives the system the memory that entries have not needed for a while.
   void Tick(int64_t monotonic_ms) { pool_.Tick(monotonic_ms); }
   // Of bytes(); 0: none. Dirty entries are kept all the same.
@@ -147,9 +149,10 @@ class MemoryTable {
   void NotePlaces();
   void EndTurn();
   Located Locate(Keyspace keyspace, std::string_view key);
+  State StateOf(Keyspace keyspace, std::string_view key, const Entry* entry) const;
   Entry* Add(Keyspace keyspace, std::string_view key, std::optional<std::string_view> value,
              bool is_absent = false);
-  void Place(Write& write);
+  void Place(std::string_view key, Write& write);
   void TakeBack(const Write& write);
   void TakeBackTurn();
   void RemoveNeedless(Keyspace keyspace);
@@ -185,16 +188,18 @@ class MemoryTable {
   std::array<std::optional<RangesBefore>, kKeyspaceCount> ranges_before_;
   std::array<size_t, kKeyspaceCount> places_before_{};  // entries of the active layers
 
-  uint64_t sequence_ = 0;  // of the last write
-  uint64_t turn_began_after_ = 0;
+  uint64_t sequence_ = 1;  // of the next write; it rises with each seal and each deleted range
+  uint64_t turn_began_at_ = 0;
   uint64_t sealed_until_ = 0;   // sequences up to here are in sealed generations
   uint64_t flushed_until_ = 0;  // and up to here in the base store
   bool holds_all_ = false;
+  bool has_retired_ = false;
   uint8_t long_prefetches_ = 0;  // so many more expect long values: one was found lately
   uint64_t limit_ = 0;
   uint64_t entry_bytes_ = 0;
   uint64_t sealed_bytes_ = 0;  // not flushed
   uint64_t sealed_keys_ = 0;
+  uint64_t flushed_keys_ = 0;  // in generations that are not retired yet
   uint64_t sealed_changes_ = 0;
   uint64_t sealed_data_changes_ = 0;
 

@@ -1,7 +1,7 @@
 // Memory for small entries, in finer sizes than an allocator has.
 //
 // An allocator rounds a block up by an eighth on average, and entries are nearly all of a node's
-// memory. Here a size is rounded to 8 bytes, or above 512 bytes by at most a sixteenth. A slab
+// memory. Here a size is rounded to 4 bytes, or above 512 bytes by at most a sixteenth. A slab
 // holds blocks of one size, as in memcached; once it is empty it serves any size, or goes back to
 // the system. For one thread.
 #pragma once
@@ -21,9 +21,9 @@ class Slabs {
  public:
   static constexpr size_t kSlabBytes = 128UL << 10;
   static constexpr size_t kLargestBlock = 8UL << 10;
-  static constexpr size_t kSizeClasses = 129;
+  static constexpr size_t kSizeClasses = 193;
 
-  // For 1 to kLargestBlock bytes.
+  // For 8 to kLargestBlock bytes.
   static constexpr size_t BlockBytes(size_t bytes) {
     const size_t step = size_t{1} << StepBits(bytes);
     return (bytes + step - 1) & ~(step - 1);
@@ -31,7 +31,7 @@ class Slabs {
   // Returns a number below kSizeClasses, the same for all sizes with the same BlockBytes.
   static constexpr size_t SizeClass(size_t bytes) {
     const int bits = StepBits(bytes);
-    return ((bytes - 1) >> bits) + 1 + (bits == 3 ? 0 : 16 * static_cast<size_t>(bits - 2));
+    return ((bytes - 1) >> bits) + 1 + (bits == 2 ? 0 : 16 * static_cast<size_t>(bits + 2));
   }
 
   Slabs() = default;
@@ -57,7 +57,7 @@ class Slabs {
   };
 
   static constexpr int StepBits(size_t bytes) {
-    return bytes <= 512 ? 3 : static_cast<int>(std::bit_width(bytes - 1)) - 5;
+    return bytes <= 512 ? 2 : static_cast<int>(std::bit_width(bytes - 1)) - 5;
   }
   Slab* NewSlab(size_t block_bytes);
   void AddRegion();

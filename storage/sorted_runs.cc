@@ -10,20 +10,6 @@
 #include "storage/key_order.h"
 
 namespace cartwheel::storage {
-namespace {
-
-SortedRuns::Run MergeTwo(const SortedRuns::Run& a, const SortedRuns::Run& b,
-                         const SortedRuns::Entries& entries) {
-  SortedRuns::Run merged;
-  merged.reserve(a.size() + b.size());
-  const auto less = [&](const auto& x, const auto& y) { return SortedRuns::Less(x, y, entries); };
-  const auto overlap = std::ranges::upper_bound(a, b.front(), less);
-  merged.assign(a.begin(), overlap);
-  std::merge(overlap, a.end(), b.begin(), b.end(), std::back_inserter(merged), less);
-  return merged;
-}
-
-}  // namespace
 
 uint64_t SortedRuns::PrefixOf(std::string_view key) {
   uint64_t prefix = 0;
@@ -47,17 +33,17 @@ void SortedRuns::Add(std::string_view key, uint32_t ordinal, const Entries& entr
 void SortedRuns::RemoveFrom(uint32_t first, size_t count) {
   const auto is_after = [first](const Item& item) { return item.ordinal >= first; };
   count -= std::erase_if(tail_, is_after);
-  for (size_t i = runs_.size(); i-- > 0 && count > 0;) count -= std::erase_if(runs_[i], is_after);
+  for (Run& run : runs_ | std::views::reverse) {
+    if (count == 0) break;
+    count -=
+        std::erase_if(run.words, [&](uint64_t word) { return is_after(ItemOf(word, run.first)); });
+  }
   DropEmptyRuns();
   Check(count == 0, "every ordinal has an item");
 }
 
 void SortedRuns::DropEmptyRuns() {
-  for (auto i = std::ssize(runs_); i-- > 0;) {
-    if (!runs_.begin()[i].empty()) continue;
-    runs_.erase(runs_.begin() + i);
-    ordinals_.erase(ordinals_.begin() + i);
-  }
+  std::erase_if(runs_, [](const Run& run) { return run.words.empty(); });
 }
 
 void SortedRuns::RemoveFromTail(uint32_t ordinal) {
@@ -67,8 +53,8 @@ void SortedRuns::RemoveFromTail(uint32_t ordinal) {
 }
 
 void SortedRuns::NoteNeedless(uint32_t ordinal) {
-  const auto behind = std::ranges::upper_bound(ordinals_, ordinal, {}, &Ordinals::first);
-  Check(behind != ordinals_.begin() && !IsInTail(ordinal), "the item is in a run");
+  const auto behind = std::ranges::upper_bound(runs_, ordinal, {}, &Run::first);
+  Check(behind != runs_.begin() && !IsInTail(ordinal), "the item is in a run");
   std::prev(behind)->needless.push_back(ordinal);
 }
 
@@ -76,53 +62,68 @@ void SortedRuns::NoteNeedless(uint32_t ordinal) {
 void SortedRuns::RemoveNeedless(const std::function<void(uint32_t)>& leave,
                                 const Entries& entries) {
   constexpr size_t kShare = 8;
-  for (auto&& [run, ordinals] : std::views::zip(runs_, ordinals_)) {
-    if (ordinals.needless.size() * kShare < run.size()) continue;
-    for (const uint32_t ordinal : std::exchange(ordinals.needless, {})) leave(ordinal);
-    std::erase_if(run, [&](const Item& item) { return entries[item.ordinal] == nullptr; });
-    if (2 * run.size() < run.capacity()) run.shrink_to_fit();
+  for (auto& [first, words, needless] : runs_) {
+    if (needless.size() * kShare < words.size()) continue;
+    for (const uint32_t ordinal : std::exchange(needless, {})) leave(ordinal);
+    std::erase_if(words,
+                  [&](uint64_t word) { return entries[ItemOf(word, first).ordinal] == nullptr; });
+    if (2 * words.size() < words.capacity()) words.shrink_to_fit();
   }
   DropEmptyRuns();
 }
 
 void SortedRuns::SortTail(const Entries& entries) {
   if (tail_.empty()) return;
-  ordinals_.push_back({.first = tail_[0].ordinal});
+  Run run{.first = tail_[0].ordinal};
+  const size_t end = run.first + tail_.size();
   // The keys of a journal come in order, and are dear to compare: they share their prefix.
   const auto less = [&](const Item& a, const Item& b) { return Less(a, b, entries); };
   if (!std::ranges::is_sorted(tail_, less)) std::ranges::sort(tail_, less);
-  runs_.push_back(tail_);
+  run.words.reserve(tail_.size());
+  for (const auto [prefix, ordinal] : tail_)
+    run.words.push_back(prefix / kMaxRunItems * kMaxRunItems + (ordinal - run.first));
   tail_.clear();
-  MergeEquals(entries);
-}
-
-void SortedRuns::MergeEquals(const Entries& entries) {
-  while (runs_.size() >= 2) {
-    Run& last = runs_.back();
-    Run& before = runs_[runs_.size() - 2];
-    if (before.size() >= 2 * last.size() || before.size() + last.size() > kMaxRunItems) return;
-    before = MergeTwo(before, last, entries);
-    runs_.pop_back();
-    ordinals_.end()[-2].needless.append_range(ordinals_.back().needless);
-    ordinals_.pop_back();
+  for (; !runs_.empty(); runs_.pop_back()) {
+    Run& before = runs_.back();
+    if (before.words.size() >= 2 * run.words.size() || end - before.first > kMaxRunItems) break;
+    Merge(before, std::move(run), entries);
+    run = std::move(before);
   }
+  runs_.push_back(std::move(run));
 }
 
-SortedRuns::Run::const_iterator SortedRuns::LowerBound(const Run& run, std::string_view key,
-                                                       const Entries& entries) {
-  const uint64_t prefix = PrefixOf(key);
-  return std::ranges::partition_point(run, [&](const Item& item) {
+void SortedRuns::Merge(Run& run, Run next, const Entries& entries) {
+  for (uint64_t& word : next.words) word += next.first - run.first;
+  const auto less = [&](uint64_t a, uint64_t b) {
+    return Less(ItemOf(a, run.first), ItemOf(b, run.first), entries);
+  };
+  std::vector<uint64_t> merged;
+  merged.reserve(run.words.size() + next.words.size());
+  const auto overlap = std::ranges::upper_bound(run.words, next.words.front(), less);
+  merged.assign(run.words.begin(), overlap);
+  std::merge(overlap, run.words.end(), next.words.begin(), next.words.end(),
+             std::back_inserter(merged), less);
+  run.words = std::move(merged);
+  run.needless.append_range(next.needless);
+}
+
+SortedRuns::Rest SortedRuns::From(const Run& run, std::string_view key, const Entries& entries) {
+  const uint64_t prefix = PrefixOf(key) / kMaxRunItems;
+  const auto from = std::ranges::partition_point(run.words, [&](uint64_t word) {
+    const Item item = ItemOf(word, run.first);
     if (item.prefix != prefix) return item.prefix < prefix;
     return KeyOrder()(entries[item.ordinal]->key(), key);
   });
+  return {run.first, {from, run.words.end()}};
 }
 
 // In one pass and without a copy of the runs: what a flush needs is a part of the node's memory.
 std::vector<const Entry*> SortedRuns::Merged(const Entries& entries) const {
   Check(tail_.empty(), "the tail is sorted");
-  using Rest = std::span<const Item>;
   const auto is_later = [&](Rest a, Rest b) { return Less(b.front(), a.front(), entries); };
-  std::vector<Rest> rests(runs_.begin(), runs_.end());
+  std::vector<Rest> rests;
+  rests.reserve(runs_.size());
+  for (const Run& run : runs_) rests.push_back({run.first, run.words});
   std::ranges::make_heap(rests, is_later);
   std::vector<const Entry*> merged;
   merged.reserve(entries.size());
@@ -131,7 +132,7 @@ std::vector<const Entry*> SortedRuns::Merged(const Entries& entries) const {
     Rest& rest = rests.back();
     do {  // keys that have come in order need no heap
       merged.push_back(entries[rest.front().ordinal]);
-      rest = rest.subspan(1);
+      rest.pop_front();
     } while (!rest.empty() && (rests.size() == 1 || is_later(rests.front(), rest)));
     rest.empty() ? rests.pop_back() : void(std::ranges::push_heap(rests, is_later));
   }

@@ -2,13 +2,14 @@
 //
 // New keys gather in a tail that is sorted when it is full and becomes a run; runs of equal size
 // are merged, up to a bound. So adding a key costs a few dozen nanoseconds and never much at once,
-// and a million keys are some twenty runs. The first eight bytes decide nearly all comparisons
-// without looking at the entry.
+// and a million keys are some twenty runs. The first bytes decide nearly all comparisons without
+// looking at the entry.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -18,17 +19,31 @@ namespace cartwheel::storage {
 
 class SortedRuns {
  public:
-  // Each key that is not flushed has one, so it has no padding.
-  struct [[gnu::packed, gnu::aligned(4)]] Item {
+  struct Item {
     uint64_t prefix;  // of the key, so that numbers compare as the bytes do
     uint32_t ordinal;
   };
-  using Run = std::vector<Item>;
+  // Each key that is not flushed has a word in a run: six bytes of the key, and two for the
+  // distance of its ordinal from `first`. A run's ordinals lie above those of the runs before it.
+  struct Run {
+    uint32_t first = 0;
+    std::vector<uint64_t> words{};
+    std::vector<uint32_t> needless{};
+  };
+  // The items of a run from some place on.
+  struct Rest {
+    uint32_t first;
+    std::span<const uint64_t> words;
+
+    bool empty() const { return words.empty(); }
+    Item front() const { return ItemOf(words.front(), first); }
+    void pop_front() { words = words.subspan(1); }
+  };
   // By ordinal. Those that items name are there.
   using Entries = std::vector<Entry*>;
 
   static constexpr size_t kTailItems = 1024;
-  static constexpr size_t kMaxRunItems = 64 * kTailItems;
+  static constexpr size_t kMaxRunItems = size_t{1} << 16;
 
   static uint64_t PrefixOf(std::string_view key);
 
@@ -55,25 +70,20 @@ class SortedRuns {
 
   const std::vector<Run>& runs() const { return runs_; }
 
-  // The first item of the run whose key is not less.
-  static Run::const_iterator LowerBound(const Run& run, std::string_view key,
-                                        const Entries& entries);
+  // Returns the items of the run whose keys are not less.
+  static Rest From(const Run& run, std::string_view key, const Entries& entries);
   // The entries of all runs in the order of their keys, for a helper thread; the tail is empty.
   std::vector<const Entry*> Merged(const Entries& entries) const;
 
  private:
-  // A run's ordinals lie above those of the runs before it.
-  struct Ordinals {
-    uint32_t first = 0;  // none is lower
-    std::vector<uint32_t> needless{};
-  };
-
-  void MergeEquals(const Entries& entries);
+  static Item ItemOf(uint64_t word, uint32_t first) {
+    return {word / kMaxRunItems, first + static_cast<uint16_t>(word)};
+  }
+  static void Merge(Run& run, Run next, const Entries& entries);
   void DropEmptyRuns();
 
-  std::vector<Run> runs_;           // none empty
-  std::vector<Ordinals> ordinals_;  // of each run
-  Run tail_;                        // the last ordinals, in their order
+  std::vector<Run> runs_;   // none empty
+  std::vector<Item> tail_;  // the last ordinals, in their order; their prefixes have eight bytes
 };
 
 }  // namespace cartwheel::storage

@@ -29,6 +29,10 @@ class FaultyEngine : public Engine {
   std::optional<std::string_view> Get(Keyspace keyspace, std::string_view key) override;
   std::optional<Found> Find(Keyspace keyspace, std::string_view key,
                             Neighbours* neighbours) override;
+  void Peek(Keyspace keyspace, std::span<const std::string_view> keys,
+            std::span<InMemory> found) const override {
+    inner_->Peek(keyspace, keys, found);
+  }
   std::unique_ptr<Cursor> NewCursor(Keyspace keyspace) override;
   void Put(Keyspace keyspace, std::string_view key, std::string_view value) override;
   void Delete(Keyspace keyspace, std::string_view key) override;

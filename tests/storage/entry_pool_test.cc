@@ -13,14 +13,14 @@ TEST(EntryPool, AnEntryOfTheSameSizeTakesTheMemoryAndNothingElse) {
   old->set_clean();
   old->set_superseded(true);
   pool.Free(old);
-  EXPECT_NE(pool.New("key", std::string(26, 'x'), 2), old);
-  EXPECT_EQ(pool.spare_bytes(), 48U);
+  EXPECT_NE(pool.New("key", std::string(22, 'x'), 2), old);
+  EXPECT_EQ(pool.spare_bytes(), 36U);
 
-  const std::string value(25, 'y');  // fills the block
+  const std::string value(21, 'y');  // fills the block
   Entry* const fresh = pool.New("key", value, 3);
   EXPECT_EQ(pool.spare_bytes(), 0U);
   EXPECT_EQ(fresh, old);
-  EXPECT_EQ(fresh->key(), "key");
+  EXPECT_EQ(fresh->key().view(), "key");
   EXPECT_EQ(fresh->value(), value);
   EXPECT_EQ(fresh->sequence(), 3U);
   EXPECT_FALSE(fresh->is_tombstone() || fresh->clean() || fresh->superseded());

@@ -10,19 +10,41 @@ namespace cartwheel::storage::entry_test {
 namespace {
 
 TEST(Entry, HoldsItsKeyItsValueAndTheSequenceOfItsWrite) {
-  for (const size_t key_bytes : {1U, 20U, 3000U}) {
-    for (const size_t value_bytes : {0U, 1U, 100'000U}) {
-      for (const uint64_t sequence :
-           {uint64_t{1}, uint64_t{0xffff'ffff}, uint64_t{1} << 32, (uint64_t{1} << 48) - 1}) {
+  for (const size_t key_bytes : {1U, 20U, 255U, 256U, 3000U}) {
+    for (const size_t value_bytes : {0U, 1U, 8179U, 8180U, 8192U, 100'000U}) {
+      for (const uint64_t sequence : {uint64_t{1}, uint64_t{0xffff'fffe}, uint64_t{0xffff'ffff},
+                                      uint64_t{1} << 32, (uint64_t{1} << 48) - 1}) {
         const std::string key(key_bytes, '\0');
         const std::string value(value_bytes, '\xff');
         Entry* entry = Entry::New(key, value, sequence);
-        EXPECT_EQ(entry->key(), key);
+        EXPECT_EQ(entry->key().view(), key);
+        EXPECT_TRUE(entry->HasKey(key));
         EXPECT_EQ(entry->value(), value);
         EXPECT_EQ(entry->sequence(), sequence);
         EXPECT_FALSE(entry->is_tombstone());
+        entry->RaiseSequence();
+        EXPECT_EQ(entry->sequence(), sequence + 1);
         Entry::Free(entry);
       }
+    }
+  }
+}
+
+TEST(Entry, KeepsAKeyWithoutItsOwnHashAndStillTellsItFromAllOthers) {
+  EntryOwner entries;
+  for (const size_t name_bytes : {0U, 1U, 16U, 244U, 245U}) {
+    const std::string key = WithItsHash(std::string(name_bytes, 'n'));
+    const Entry* const entry = entries.New(key, "value");
+    EXPECT_EQ(entry->key().view(), key);
+    EXPECT_EQ(entry->value(), "value");
+    EXPECT_TRUE(entry->HasKey(key));
+    for (size_t i = 0; i < key.size(); ++i) {
+      std::string other = key;
+      ++other[i];
+      EXPECT_FALSE(entry->HasKey(other)) << i;
+      const Entry* const of_other = entries.New(other, "value");
+      EXPECT_EQ(of_other->key().view(), other);
+      EXPECT_EQ(of_other->memory() - entry->memory(), i >= 3 && key.size() <= 255 ? 8U : 0U);
     }
   }
 }
@@ -51,15 +73,14 @@ TEST(Entry, ItsFlagsAreIndependent) {
 TEST(Entry, ItsMemoryIsAtLeastItsBytesAndAtMostAQuarterMore) {
   size_t before = 0;
   for (size_t bytes = 1; bytes < 20'000; ++bytes) {
-    const size_t memory = Entry::MemoryOf(bytes, 0);
+    const size_t memory = Entry::MemoryFor(sizeof(Entry) + bytes);
     ASSERT_GE(memory, sizeof(Entry) + bytes);
     ASSERT_LE(memory, (sizeof(Entry) + bytes) * 5 / 4 + 15);
     ASSERT_GE(memory, before);
-    ASSERT_EQ(memory, Entry::MemoryOf(1, bytes - 1));
     before = memory;
   }
   EntryOwner entries;
-  EXPECT_EQ(entries.New("key", "value")->memory(), Entry::MemoryOf(3, 5));
+  EXPECT_EQ(entries.New("key", "value")->memory(), 20U);
 }
 
 }  // namespace

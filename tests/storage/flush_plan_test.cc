@@ -65,9 +65,9 @@ class FlushPlanTest : public ::testing::Test {
       Entry* entry = dice < 6 ? entries_.New(key, std::nullopt) : entries_.New(key, value);
       Entry*& place = newest[key];
       if (place == nullptr) {
-        layer.Add(entry);
+        layer.Add(key, entry);
       } else {
-        layer.Replace(*place, entry);
+        layer.Replace(key, *place, entry);
       }
       place = entry;
       if (dice < 6) {
@@ -115,7 +115,7 @@ TEST_F(FlushPlanTest, DoesWhatItsGenerationsDoOneAfterAnother) {
 }
 
 TEST_F(FlushPlanTest, ANewerRangeDropsOlderEntries) {
-  Add(1).layer(Keyspace::kData).Add(entries_.New("b", "1"));
+  Add(1).layer(Keyspace::kData).Add("b", entries_.New("b", "1"));
   Add(2).layer(Keyspace::kData).DeleteRange("a", "c", entries_.NextSequence());
   const FlushPlan plan = Make();
   EXPECT_THAT(plan.changes[0].entries, IsEmpty());
@@ -123,7 +123,7 @@ TEST_F(FlushPlanTest, ANewerRangeDropsOlderEntries) {
 }
 
 TEST_F(FlushPlanTest, ATombstoneIsPlannedThoughNoOlderGenerationHasTheKey) {
-  Add(1).layer(Keyspace::kData).Add(entries_.New("b", std::nullopt));
+  Add(1).layer(Keyspace::kData).Add("b", entries_.New("b", std::nullopt));
   EXPECT_THAT(Make().changes[0].entries, SizeIs(1));
 }
 

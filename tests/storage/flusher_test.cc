@@ -24,8 +24,8 @@ class FlusherTest : public ::testing::Test {
  protected:
   FlusherTest() {
     generation_.end = 70;
-    generation_.layer(Keyspace::kData).Add(entries_.New("a", "1"));
-    generation_.layer(Keyspace::kMeta).Add(entries_.New("b", "2"));
+    generation_.layer(Keyspace::kData).Add("a", entries_.New("a", "1"));
+    generation_.layer(Keyspace::kMeta).Add("b", entries_.New("b", "2"));
     for (Layer& layer : generation_.layers) layer.Seal();
     for (const char* name : {"1", "2", "3"}) disk_.SetContents(name, "x");
     auto worker = std::make_unique<ManualWorker>(false);

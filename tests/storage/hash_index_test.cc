@@ -106,16 +106,16 @@ TEST(HashIndex, ShrinksWhenEntriesHaveBecomeFewAndLosesNone) {
   EXPECT_LT(index.bytes(), empty_bytes + (1 << 20)) << "lines of buckets that overflowed are kept";
 }
 
-TEST(HashIndex, GrowsByOneBucketAtATimeAndKeepsFourEntriesToEach) {
+TEST(HashIndex, GrowsByOneBucketAtATimeAndKeepsFiveEntriesToEach) {
   EntryOwner entries;
   HashIndex index;
   // Beyond 65,536 buckets the tags decide the splits, below it the keys.
-  constexpr uint64_t kEntries = 300'000;
+  constexpr uint64_t kEntries = 400'000;
   for (uint64_t i = 0; i < kEntries; ++i) {
     const uint64_t buckets = index.bucket_count();
     Insert(index, entries.New(KeyOf(i)));
     ASSERT_LE(index.bucket_count(), buckets + 1);
-    ASSERT_LE(index.size(), index.bucket_count() * 4);
+    ASSERT_LE(index.size(), index.bucket_count() * kEntriesPerBucket);
   }
   EXPECT_GT(index.bucket_count(), 65'536U);
   EXPECT_LE(index.bytes(), kEntries * 24);

@@ -113,14 +113,14 @@ class LayerCursorTest : public ::testing::Test {
 };
 
 TEST_F(LayerCursorTest, ATombstoneHidesOneKeyBelow) {
-  layer_.Add(entries_.New("b", std::nullopt));
-  layer_.Add(entries_.New("bb", std::nullopt));
+  layer_.Add("b", entries_.New("b", std::nullopt));
+  layer_.Add("bb", entries_.New("bb", std::nullopt));
   EXPECT_THAT(Scan(), ElementsAre(Is("a", "base"), Is("c", "base"), Is("d", "base")));
 }
 
 TEST_F(LayerCursorTest, ARangeWithoutEndLeavesOnlyTheLayersOwnKeys) {
   layer_.DeleteRange("b", "", entries_.NextSequence());
-  layer_.Add(entries_.New("c", "layer"));
+  layer_.Add("c", entries_.New("c", "layer"));
   EXPECT_THAT(Scan(), ElementsAre(Is("a", "base"), Is("c", "layer")));
   EXPECT_THAT(Scan("cc"), IsEmpty());
 }

@@ -25,7 +25,7 @@ void ExpectOwn(const Layer& layer, const ModelledLayer::Model& own,
   ModelledLayer::Model iterated;
   Layer::Iterator iterator(layer);
   for (iterator.Seek(""); iterator.Valid(); iterator.Next()) {
-    ASSERT_TRUE(iterated.empty() || KeyOrder()(iterated.rbegin()->first, iterator.entry().key()));
+    ASSERT_TRUE(iterated.empty() || KeyOrder()(iterated.rbegin()->first, iterator.key()));
     Add(iterator.entry(), iterated);
   }
   ASSERT_TRUE(iterated == own);
@@ -42,7 +42,7 @@ void ExpectOwn(const Layer& layer, const ModelledLayer::Model& own,
     const auto next = own.lower_bound(key);
     ASSERT_EQ(iterator.Valid(), next != own.end());
     if (iterator.Valid()) {
-      ASSERT_EQ(iterator.entry().key(), next->first);
+      ASSERT_EQ(iterator.key(), next->first);
     }
   }
 }
@@ -81,10 +81,13 @@ TEST(Layer, TakesBackWhatWasAddedLast) {
   EntryOwner entries;
   Layer layer;
   Entry* const a = entries.New("a", "1");
-  layer.Add(a);
+  layer.Add("a", a);
   for (const bool read_between : {false, true}) {
-    layer.Replace(*a, entries.New("a", "2"));
-    for (int i = 0; i < 3000; ++i) layer.Add(entries.New("b" + std::to_string(i)));
+    layer.Replace("a", *a, entries.New("a", "2"));
+    for (int i = 0; i < 3000; ++i) {
+      const std::string key = "b" + std::to_string(i);
+      layer.Add(key, entries.New(key));
+    }
     if (read_between) {
       ASSERT_NE(layer.Find("b7"), nullptr) << "now all are in runs";
     }

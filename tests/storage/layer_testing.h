@@ -9,12 +9,19 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/checksum.h"
 #include "storage/engine.h"
 #include "storage/key_order.h"
 #include "storage/layer.h"
 #include "storage_testing.h"
 
 namespace cartwheel::storage {
+
+// Returns a key that an entry keeps without eight of its bytes.
+inline std::string WithItsHash(const std::string& name) {
+  const uint64_t hash = std::byteswap(ChecksumOf(name, 0));
+  return "key" + std::string(reinterpret_cast<const char*>(&hash), sizeof hash) + name;
+}
 
 using Records = std::map<std::string, std::string, KeyOrder>;
 
@@ -67,9 +74,9 @@ class ModelledLayer {
     Entry* entry = owner_.New(key, value);
     Entry*& place = newest_[key];
     if (place == nullptr) {
-      layer_.Add(entry);
+      layer_.Add(key, entry);
     } else {
-      layer_.Replace(*place, entry);
+      layer_.Replace(key, *place, entry);
     }
     place = entry;
     model_[key] = value;

@@ -29,11 +29,16 @@ void Erase(Records& records, const std::string& begin, const std::string& end) {
   std::erase_if(records, [&](const auto& record) { return InRange(record.first, begin, end); });
 }
 
+std::vector<std::string> SomeWithHashes(std::vector<std::string> keys) {
+  for (size_t i = 0; i < keys.size(); i += 3) keys[i] = WithItsHash(keys[i]);
+  return keys;
+}
+
 // The table with all that the engine does to it.
 class Machine {
  public:
   Machine(uint64_t seed, uint64_t limit, std::vector<std::string> keys)
-      : random_(seed), keys_(std::move(keys)), seals_apart_(seed > 24 ? 100 : 1) {
+      : random_(seed), keys_(SomeWithHashes(std::move(keys))), seals_apart_(seed > 24 ? 100 : 1) {
     table_.SetLimit(limit);
     table_.SetHoldsAll(seed % 4 < 2);  // the base begins empty
   }
@@ -123,7 +128,11 @@ class Machine {
   void Read() {
     const Keyspace keyspace = RandomKeyspace();
     const std::string& key = RandomKey();
+    const std::string_view name = key;
+    MemoryTable::Found peeked;
+    table_.Peek(keyspace, {&name, 1}, {&peeked, 1});
     const MemoryTable::Found found = table_.Find(keyspace, key);
+    ASSERT_TRUE(peeked.state == found.state && peeked.value == found.value);
     std::optional<std::string> value;
     if (found.state == MemoryTable::State::kValue) value = found.value;
     if (found.state == MemoryTable::State::kUnknown) {
@@ -375,7 +384,8 @@ TEST_F(MemoryTableTest, ADeletedRangeIsKnownUntilTheBaseHasIt) {
   table_.DeleteRange(kData, "", "");
   table_.Accept();
   ReclaimAll();
-  EXPECT_LE(table_.bytes(), full - 1000 * Entry::MemoryOf(4, 5)) << "swept before the flush";
+  EXPECT_LE(table_.bytes(), full - 1000 * Entry::MemoryFor(sizeof(Entry) + 4 + 5))
+      << "swept before the flush";
   EXPECT_EQ(StateOf(KeyOf(3)), State::kDeleted);
   Put(KeyOf(3));
   Flush();

@@ -32,7 +32,7 @@ TEST(Slabs, ASizeIsRoundedUpByLittleAndEachRoundedSizeHasItsOwnClass) {
   for (size_t bytes = 2; bytes <= Slabs::kLargestBlock; ++bytes) {
     const size_t block = Slabs::BlockBytes(bytes);
     ASSERT_GE(block, bytes);
-    ASSERT_LT(block - bytes, std::max<size_t>(8, bytes / 16 + 1));
+    ASSERT_LT(block - bytes, std::max<size_t>(4, bytes / 16 + 1));
     ASSERT_EQ(Slabs::BlockBytes(block), block);
     const size_t is_larger = block == Slabs::BlockBytes(bytes - 1) ? 0 : 1;
     ASSERT_EQ(Slabs::SizeClass(bytes), Slabs::SizeClass(bytes - 1) + is_larger) << bytes;
@@ -50,7 +50,7 @@ TEST(Slabs, BlocksKeepTheirBytesWhileOthersComeAndGo) {
     ASSERT_EQ(std::ranges::count(block, mark), std::ssize(block));
     if (!block.empty()) slabs.Free(block.data());
     // The sizes change, so that slabs become empty and serve others.
-    const size_t bytes = 1 + random.Below(step / 15'000 % 2 == 0 ? Slabs::kLargestBlock : 200);
+    const size_t bytes = 8 + random.Below(step / 15'000 % 2 == 0 ? Slabs::kLargestBlock - 7 : 200);
     block = {static_cast<char*>(slabs.Allocate(bytes)), bytes};
     std::ranges::fill(block, mark);
     slabs.Tick(step);

@@ -24,13 +24,13 @@ class SortedRunsTest : public ::testing::Test {
   }
   void ExpectOrder() {
     runs_.SortTail(entries_);
-    std::vector<std::string_view> expected;
-    for (const Entry* entry : entries_) expected.push_back(entry->key());
+    std::vector<std::string> expected;
+    for (const Entry* entry : entries_) expected.emplace_back(entry->key());
     std::ranges::sort(expected, KeyOrder());
-    std::vector<std::string_view> merged;
-    for (const Entry* entry : runs_.Merged(entries_)) merged.push_back(entry->key());
+    std::vector<std::string> merged;
+    for (const Entry* entry : runs_.Merged(entries_)) merged.emplace_back(entry->key());
     ASSERT_TRUE(merged == expected);
-    for (const SortedRuns::Run& run : runs_.runs()) ASSERT_FALSE(run.empty());
+    for (const SortedRuns::Run& run : runs_.runs()) ASSERT_FALSE(run.words.empty());
   }
 
   Random random_{17};
@@ -67,18 +67,17 @@ TEST_F(SortedRunsTest, AllItemsComeInTheOrderOfTheirKeys) {
   ExpectOrder();
 }
 
-TEST_F(SortedRunsTest, ALowerBoundIsTheFirstItemThatIsNotLess) {
+TEST_F(SortedRunsTest, ARestBeginsWithTheFirstItemThatIsNotLess) {
   for (uint64_t i = 0; i < 3000; ++i) Add(RandomKey(i));
   runs_.SortTail(entries_);
   for (uint64_t i = 0; i < 500; ++i) {
     const std::string key = RandomKey(random_.Below(6000));
     for (const SortedRuns::Run& run : runs_.runs()) {
-      const auto bound = SortedRuns::LowerBound(run, key, entries_);
-      if (bound != run.begin()) {
-        ASSERT_TRUE(KeyOrder()(entries_[std::prev(bound)->ordinal]->key(), key));
-      }
-      if (bound != run.end()) {
-        ASSERT_FALSE(KeyOrder()(entries_[bound->ordinal]->key(), key));
+      const size_t less = run.words.size() - SortedRuns::From(run, key, entries_).words.size();
+      for (const size_t at : {less - 1, less}) {
+        if (at >= run.words.size()) continue;
+        const SortedRuns::Rest rest{run.first, std::span(run.words).subspan(at)};
+        ASSERT_EQ(KeyOrder()(entries_[rest.front().ordinal]->key(), key), at < less);
       }
     }
   }
@@ -105,8 +104,10 @@ TEST_F(SortedRunsTest, ManyKeysAreFewRunsOfABoundedSize) {
   constexpr uint64_t kKeys = 300'000;
   for (uint64_t i = 0; i < kKeys; ++i) Add(std::to_string(random_.Next()));
   runs_.SortTail(entries_);
+  ExpectOrder();
   EXPECT_LE(runs_.runs().size(), kKeys / SortedRuns::kMaxRunItems + 8);
-  for (const SortedRuns::Run& run : runs_.runs()) EXPECT_LE(run.size(), SortedRuns::kMaxRunItems);
+  for (const SortedRuns::Run& run : runs_.runs())
+    EXPECT_LE(run.words.size(), SortedRuns::kMaxRunItems);
 }
 
 }  // namespace
