@@ -22,7 +22,7 @@ class FieldWriter {
   Writer& Little(uint64_t number) {
     char bytes[kBytes];
     StoreLittle<kBytes>(number, bytes);
-    out_.append(bytes, kBytes);
+    kBytes == 1 ? out_.push_back(bytes[0]) : void(out_.append(bytes, kBytes));
     return self();
   }
   Writer& U8(uint8_t number) { return Little<1>(number); }
@@ -32,6 +32,7 @@ class FieldWriter {
     return U64(static_cast<uint64_t>(id));
   }
   Writer& Varint(uint64_t number) {
+    if (number < 0x80) return Little<1>(number);
     char bytes[kMaxVarintBytes];
     out_.append(bytes, static_cast<size_t>(PutVarint(number, bytes) - bytes));
     return self();

@@ -94,7 +94,7 @@ std::expected<RequestId, WriteOutcome> Writes::BeginInRegion(const KeyRef& ref,
                                         .reached = 0,
                                         .needed = levels.w});
   }
-  const Partition partition = PartitionOfKey(ref.key);
+  const Partition partition = store_.PartitionOfUsed(ref);
 
   const bool is_logged = way == WriteWay::kEntry;
   if (is_logged && NeedsOnlyLog(partition, levels)) {

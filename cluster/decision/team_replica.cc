@@ -336,7 +336,7 @@ bool TeamReplica::ApplyAllOrNone(Time now) {
 // damaged here counts as applied, since the rebuild of the partition brings that record back.
 TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
   Replica& store = context_.store;
-  const Partition partition = PartitionOfKey(write.ref.key);
+  const Partition partition = store.PartitionOfUsed(write.ref);
   if (!store.Owns(partition)) return Applied::kYes;
   const bool is_in_place = write.form == LoggedWrite::Form::kDeltaInPlace;
   MessageReader in(write.body);

@@ -190,7 +190,8 @@ void Seen::Join(const Seen& other) {
 
 void Seen::Assign(const Container& container) {
   context = container.context;
-  counter = container.counter.WithoutResets();
+  counter = container.counter;
+  counter.DropResets();
   in_pages = container.paging ? std::optional(Dot{}) : std::nullopt;
   element_counters.clear();
   if (!in_pages && !container.element_counters.empty())

@@ -14,6 +14,7 @@
 #include "cluster/record/dot.h"
 #include "cluster/record/element_codec.h"
 #include "cluster/record/packed_elements.h"
+#include "cluster/record/plain_record.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/spliced_record.h"
 #include "cluster/record/value.h"
@@ -22,12 +23,6 @@
 namespace cartwheel::cluster {
 namespace {
 
-enum ContainerFlags : uint8_t {
-  kOwnContiguous = 1,
-  kHasCounter = 2,
-  kMayBeHidden = 4,
-  kHasSiblings = 8,
-};
 enum VersionFlags : uint8_t { kOtherValueDot = 1, kHasExpiry = 2, kIsSparse = 4 };
 
 constexpr int kTypeShift = 4;
@@ -380,7 +375,7 @@ void TakeContainer(ContainerReader& in, uint8_t known_flags, Container& out,
   const bool has_items =
       format == kElementsFormat || format == kLaterElementsFormat || format >= kJsonFormat;
   if (has_items) known_flags |= kHasSiblings;
-  if (format < kContainerFormat || (head & 0x0f & ~known_flags) != 0) {
+  if (format < kContainerFormat || format == kPlainFormat || (head & 0x0f & ~known_flags) != 0) {
     return in.Fail(ContainerFault::kMalformed);
   }
   out.own_contiguous = (head & kOwnContiguous) != 0;
@@ -416,18 +411,6 @@ void TakePages(ContainerReader& in, std::vector<Page>& pages) {
     }
     for (const ElementCounter& each : page.element_counters) in.Require(range.Has(each.place()));
   }
-}
-
-// Returns the bytes before the checksum.
-std::string_view CoveredBy(std::string_view record) {
-  return record.substr(0, std::max(record.size(), kChecksumBytes) - kChecksumBytes);
-}
-
-// Writes the checksum of the bytes from `begin` to `end` at `end`. Returns the record's whole size.
-size_t Seal(std::string_view store_key, char* begin, char* end) {
-  const auto covered = static_cast<size_t>(end - begin);
-  StoreLittle<kChecksumBytes>(RecordChecksum(store_key, {begin, covered}), end);
-  return covered + kChecksumBytes;
 }
 
 bool EndsWithChecksum(std::string_view store_key, std::string_view record) {
@@ -470,7 +453,7 @@ void EncodeStored(std::string_view store_key, const Container& container, ActorT
   out.resize_and_overwrite(MostBytes(container), [&](char* begin, size_t) {
     char* const end =
         PutContainer(StoredActors(actors), container, StoredFlags(container), begin, base);
-    return Seal(store_key, begin, end);
+    return AppendChecksum(store_key, begin, end);
   });
 }
 
@@ -484,7 +467,7 @@ void EncodeStored(std::string_view store_key, const Container& container,
     at = PutContext(StoredActors(actors), container.context.intervals(), container.decision, at);
     at = PutVarint(0, at);  // the number of versions
     at = PutElementCounters(StoredActors(actors), container.element_counters, at);
-    return Seal(store_key, begin, PutPacked(packed, at));
+    return AppendChecksum(store_key, begin, PutPacked(packed, at));
   });
 }
 
@@ -512,6 +495,7 @@ std::expected<void, ContainerFault> DecodeSound(std::string_view record, const A
                                                 Container& out, PackedElements* packed) {
   out.clear();
   if (packed != nullptr) packed->clear();
+  if (PeekIsPlain(record)) return DecodePlain(record, actors, out);
   if (PeekIsSpliced(record)) [[unlikely]]
     return DecodeSpliced(record, actors, out);
   ContainerReader in(CoveredBy(record), &actors);
@@ -538,7 +522,7 @@ size_t RecordBytesOf(const Value& value) {
               .bytes = {}});
   ActorTable actors;
   std::string record;
-  EncodeStored({}, frame, actors, record);
+  if (!EncodePlain({}, frame, actors, record)) EncodeStored({}, frame, actors, record);
   return record.size() + value.bytes.size();
 }
 
@@ -548,6 +532,7 @@ bool PeekMayBeHidden(std::string_view record) {
 
 bool PeekMayBeDecided(std::string_view record, const ActorTable& actors) {
   if (PeekIsSpliced(record)) return true;
+  if (PeekIsPlain(record)) return PeekHasDecision(record);
   ContainerReader in(record, &actors);
   in.Byte();
   Context context;

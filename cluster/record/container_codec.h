@@ -29,7 +29,8 @@
 //   format 10: as 3, for chunks (chunks.h)
 //   u32     stored form only: RecordChecksum of all that
 //
-// Format 7 is another stored form of a long string (spliced_record.h).
+// Format 7 is another stored form of a long string (spliced_record.h), and format 11 a shorter one
+// of most strings and counters (plain_record.h).
 //
 // The number of the last decision is encoded as a part of the context: as an interval of the actor
 // kDeciders from 1 to that number.
@@ -37,8 +38,7 @@
 // Integers are little endian; varints are LEB128, in their shortest form. In the stored form an
 // actor is its number in the partition's ActorTable, as a varint. In a message it is its u64 id. A
 // message needs no checksum here, as its frame has one. own_contiguous is never sent. With a given
-// ActorTable, a container has exactly one stored form. With one version by one actor, that form
-// takes about 28 bytes besides the value.
+// ActorTable, EncodeStored gives a container exactly one form.
 #pragma once
 
 #include <cstdint>
@@ -62,7 +62,16 @@ inline constexpr uint8_t kLaterRootFormat = 6;
 inline constexpr uint8_t kLatestRootFormat = 8;
 inline constexpr uint8_t kJsonFormat = 9;
 inline constexpr uint8_t kChunksFormat = 10;
-inline constexpr uint8_t kNewestFormat = kChunksFormat;
+inline constexpr uint8_t kPlainFormat = 11;
+inline constexpr uint8_t kNewestFormat = kPlainFormat;
+
+// The flags in the first byte.
+enum ContainerFlags : uint8_t {
+  kOwnContiguous = 1,
+  kHasCounter = 2,
+  kMayBeHidden = 4,
+  kHasSiblings = 8,
+};
 
 enum class ContainerFault : uint8_t {
   kTooShort,
@@ -112,6 +121,12 @@ bool PeekMayBeDecided(std::string_view record, const ActorTable& actors);
 inline bool PeekIsRoot(std::string_view record) {
   const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
   return format == kRootFormat || format == kLaterRootFormat || format == kLatestRootFormat;
+}
+
+// Whether the record has only a string, a counter or a tombstone, and in one piece. As PeekIsRoot.
+inline bool PeekHasNoItems(std::string_view record) {
+  const int format = record.empty() ? 0 : static_cast<uint8_t>(record[0]) >> 4;
+  return format == kPlainFormat || format == kContainerFormat;
 }
 
 // The bytes of an empty container in a message: the format, 0 actors and 0 versions.

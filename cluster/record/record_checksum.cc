@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include "cluster/base/encoding.h"
 #include "storage/checksum.h"
 
 namespace cartwheel::cluster {
@@ -12,6 +13,12 @@ namespace cartwheel::cluster {
 uint32_t RecordChecksum(std::string_view store_key, std::string_view covered) {
   const XXH64_hash_t seed = XXH3_64bits(store_key.data(), store_key.size());
   return static_cast<uint32_t>(storage::ChecksumOf(covered, seed));
+}
+
+size_t AppendChecksum(std::string_view store_key, char* begin, char* end) {
+  const auto covered = static_cast<size_t>(end - begin);
+  StoreLittle<kChecksumBytes>(RecordChecksum(store_key, {begin, covered}), end);
+  return covered + kChecksumBytes;
 }
 
 }  // namespace cartwheel::cluster

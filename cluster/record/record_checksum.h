@@ -2,6 +2,7 @@
 // seed is the XXH3-64 of the store key, so a record under a wrong key fails the check too.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -11,5 +12,12 @@ namespace cartwheel::cluster {
 inline constexpr size_t kChecksumBytes = 4;
 
 uint32_t RecordChecksum(std::string_view store_key, std::string_view covered);
+
+// Returns the bytes of a record before its checksum.
+inline std::string_view CoveredBy(std::string_view record) {
+  return {record.data(), std::max(record.size(), kChecksumBytes) - kChecksumBytes};
+}
+// Writes the checksum of the bytes from `begin` to `end` at `end`. Returns the record's whole size.
+size_t AppendChecksum(std::string_view store_key, char* begin, char* end);
 
 }  // namespace cartwheel::cluster

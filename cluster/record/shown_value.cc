@@ -117,8 +117,8 @@ bool IsDue(const Container& container, ExpireAt gone_at, int64_t now_ms) {
 }
 
 ExpireAt GoneAt(const Container& container) {
-  if (container.elements.empty() && !container.paging && container.versions.size() == 1)
-    return container.versions[0].expire_at;
+  if (container.elements.empty() && !container.paging && container.versions.size() <= 1)
+    return container.versions.empty() ? kNoExpiry : container.versions[0].expire_at;
   if (HasMarks(container)) [[unlikely]] {
     const Container shown = AsShown(container);
     return shown.IsDeleted() ? Eras(container).expired_at() : GoneAt(shown);

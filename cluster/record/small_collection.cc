@@ -40,6 +40,17 @@ std::span<const Element> ElementsOf(const Container& container, Type type) {
   return {begin, end};
 }
 
+// Names of one length mostly differ at one of their ends, which saves a call of memcmp.
+bool IsSameName(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && (a.empty() || (a.back() == b.back() && a[0] == b[0] && a == b));
+}
+
+// A command with several items mostly has a few more. Doubling would move them again and again.
+void MakeRoomForOne(auto& items) {
+  constexpr size_t kLeastRoom = 16;
+  if (items.size() == items.capacity() && items.size() < kLeastRoom) items.reserve(kLeastRoom);
+}
+
 Element NewElementOf(const ElementsChange::Put& put, Type type) {
   return {.dot = {ActorId{}, put.number},
           .hlc = put.time,
@@ -407,7 +418,7 @@ std::optional<size_t> SmallCollection::Look(std::string_view name) {
   }
   if (index_ != nullptr) return index_->Find(name);
   for (size_t i = 0; i < items.size(); ++i) {
-    if (items[i].name == name && items[i].type != kGap) return i;
+    if (IsSameName(items[i].name, name) && items[i].type != kGap) return i;
   }
   return std::nullopt;
 }
@@ -549,6 +560,7 @@ Element SmallCollection::New(ElementsChange::Put put) {
   put.name = Lasting(put.name);
   put.value = Lasting(put.value);
   if (IsPacked()) change_.found_at = found_at_;
+  MakeRoomForOne(change_.puts);
   change_.puts.push_back(put);
   return NewElementOf(put, type_);
 }
@@ -558,6 +570,7 @@ void SmallCollection::Append(const Element& element) {
   if (!is_copy_) return;
   if (index_ != nullptr) index_->Add(element.name, copy_.size());
   is_untidy_ = is_untidy_ || (!copy_.empty() && StandsBefore(element, copy_.back()));
+  MakeRoomForOne(copy_);
   copy_.push_back(element);
 }
 

@@ -27,11 +27,14 @@ ScanPlace PlaceOfKey(std::string_view key) {
   return PlaceOf(SlotOf(key), XXH3_64bits(key.data(), key.size()));
 }
 
+char* PutStoreKey(const KeyRef& ref, char* at) {
+  StorePrefix(SlotOf(ref.key), ref.database, XXH3_64bits(ref.key.data(), ref.key.size()), at);
+  return PutBytes(ref.key, at + kStoreKeyPrefix);
+}
+
 void EncodeStoreKey(const KeyRef& ref, std::string& out) {
-  out.resize_and_overwrite(kStoreKeyPrefix + ref.key.size(), [&ref](char* begin, size_t) {
-    StorePrefix(SlotOf(ref.key), ref.database, XXH3_64bits(ref.key.data(), ref.key.size()), begin);
-    return PutBytes(ref.key, begin + kStoreKeyPrefix) - begin;
-  });
+  out.resize_and_overwrite(kStoreKeyPrefix + ref.key.size(),
+                           [&ref](char* begin, size_t) { return PutStoreKey(ref, begin) - begin; });
 }
 
 // Neighbours lie together. The places of a list are dense: 2^22 pushes go once around the hashes,

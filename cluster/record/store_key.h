@@ -41,6 +41,8 @@ inline Slot SlotIn(std::string_view store_key) {
 // Where a listing of its database shows the key.
 ScanPlace PlaceOfKey(std::string_view key);
 
+// Writes kStoreKeyPrefix bytes more than the key has, and returns their end.
+char* PutStoreKey(const KeyRef& ref, char* at);
 // Overwrites `out`, whose capacity is reused.
 void EncodeStoreKey(const KeyRef& ref, std::string& out);
 // The same of a page; `root` is the store key of its key.

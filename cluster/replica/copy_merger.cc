@@ -46,7 +46,7 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(copy, now_ms);
   StoredRecord& record = record_;
-  EncodeStoreKey(ref, record.store_key);
+  records_.Name(record, ref);
   awaited_versions_.Note(record.store_key, copy, dots.size());
   records_.LoadToChange(record);
   if (record.state == StoredRecord::State::kDamaged) DropDamaged(record);
@@ -96,7 +96,7 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
 std::optional<OwnedContainer> CopyMerger::WholeCopyOf(const KeyRef& ref, const Container& changed,
                                                       const Delta& delta) {
   StoredRecord& record = record_;
-  EncodeStoreKey(ref, record.store_key);
+  records_.Name(record, ref);
   if (changed.paging && !changed.paging->pages.empty()) {
     EncodePageKey(std::string(record.store_key), changed.paging->pages[0].range, record.store_key);
   }
@@ -112,7 +112,7 @@ bool CopyMerger::TakesDeltas(const KeyRef& ref, const Container& changed,
                              std::span<const Dot> dots) {
   if (refuses_values_ || records_.ownership().alone || TakesNoCopy(ref) || dots.empty())
     return false;
-  EncodeStoreKey(ref, record_.store_key);
+  records_.Name(record_, ref);
   const Partition partition = record_.partition();
   bool is_behind = false;
   ForEachPart(changed, [&](const Container& part) {
@@ -157,7 +157,7 @@ bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const 
 // tell which items were deleted. Pages do not come this way: they go through MergeCopy.
 Container CopyMerger::WithoutForgotten(const KeyRef& ref, Container theirs, int64_t now_ms) {
   StoredRecord& record = record_;
-  EncodeStoreKey(ref, record.store_key);
+  records_.Name(record, ref);
   records_.Load(record);
   if (record.state == StoredRecord::State::kDamaged || record.container.paging) return theirs;
   LookForLoss(record, theirs, now_ms);
@@ -182,7 +182,7 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::ReconcileUnwatched(
   if (TakesNoCopy(ref)) return std::unexpected(Refusal::kBusy);
   ObserveClocks(theirs, now_ms);
   StoredRecord& record = record_;
-  EncodeStoreKey(ref, record.store_key);
+  records_.Name(record, ref);
   awaited_versions_.Note(record.store_key, theirs, SIZE_MAX);
   const Partition partition = record.partition();
   if (records_.vnodes().IsBehind(partition, theirs.context)) {

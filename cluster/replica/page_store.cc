@@ -72,7 +72,7 @@ void PageStore::StartAnew(std::span<const std::string> roots) {
 
 std::vector<ItemPlace> PageStore::CutsOf(const Container& page, size_t page_bytes) const {
   std::vector<ItemPlace> cuts = cluster::CutsOf(page, page_bytes);
-  if (!are_members_exact_) std::erase_if(cuts, IsNewBorder);
+  if (!are_members_exact()) std::erase_if(cuts, IsNewBorder);
   return cuts;
 }
 

@@ -56,8 +56,7 @@ class PageStore {
     ordered_bytes_ = bytes;
   }
   // While this is false, a member has release 0.4, which knows nothing of new_formats.h.
-  bool are_members_exact() const { return are_members_exact_; }
-  void SetMembersExact(bool are_exact) { are_members_exact_ = are_exact; }
+  bool are_members_exact() const { return records_.are_members_exact(); }
   // As CutsOf in pages.h, with the cuts that all members know.
   std::vector<ItemPlace> CutsOf(const Container& page, size_t page_bytes) const;
   // Whether the collection has become too large for one record, and must be split into pages.
@@ -217,7 +216,6 @@ class PageStore {
   uint64_t run_;
   uint64_t stamp_ = 0;
   bool has_any_ = false;
-  bool are_members_exact_ = true;
   StoredRecord at_hand_;
   // Says which page LoadAtHand has left whole in `at_hand_`: the collection's stamp at that time,
   // and the page's range. If both still match, LoadAtHandToChange need not load the page again.

@@ -9,24 +9,20 @@
 namespace cartwheel::cluster {
 
 void Prefetcher::Prefetch(std::span<const KeyRef> keys) {
-  if (store_keys_.size() < keys.size()) store_keys_.resize(keys.size());
-  views_.clear();
-  for (size_t i = 0; i < keys.size(); ++i) {
-    std::string& store_key = store_keys_[i];
-    EncodeStoreKey(keys[i], store_key);
-    views_.emplace_back(store_key);
+  roots_ = records_.store_keys().Expect(keys);
+  for (const std::string_view store_key : roots_) {
     const Partition partition = PartitionOf(SlotIn(store_key));
     records_.vnodes().Prefetch(partition);
     records_.trees().Prefetch(partition);
   }
-  records_.engine().Prefetch(storage::Keyspace::kData, views_);
+  records_.engine().Prefetch(storage::Keyspace::kData, roots_);
   boost::container::small_vector<std::string_view, 16> listed;  // by BlockRecords
   for (const KeyRef& ref : keys) {
     if (IsBlockRecord(ref.key)) listed.push_back(ref.key);
   }
   if (!listed.empty())
     records_.engine().Prefetch(storage::Keyspace::kMeta, {listed.data(), listed.size()});
-  for (const std::string_view store_key : views_)
+  for (const std::string_view store_key : roots_)
     records_.trees().PrefetchLeaf(PartitionOf(SlotIn(store_key)), store_key);
 }
 
@@ -46,16 +42,17 @@ void Prefetcher::PrefetchPagesAt(
     const std::function<std::optional<ItemPlace>(size_t, Type)>& place_of) {
   if (!pages_.has_any()) return;
   boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
-  for (size_t i = 0; i < views_.size(); ++i) {
-    const LargeCollection* const large = pages_.open().Find(views_[i]);
+  for (size_t i = 0; i < roots_.size(); ++i) {
+    const LargeCollection* const large = pages_.open().Find(roots_[i]);
     const auto place = large == nullptr ? std::nullopt : place_of(i, large->type);
     if (!place) continue;
     if (!items.empty() && items.back() == std::pair(large, *place)) continue;
     large->directory.Prefetch(items.emplace_back(large, *place).second);
   }
+  if (page_keys_.size() < items.size()) page_keys_.resize(items.size());
   views_.clear();
   for (const auto& [large, place] : items) {
-    std::string& store_key = store_keys_[views_.size()];
+    std::string& store_key = page_keys_[views_.size()];
     EncodePageKey(large->store_key, large->directory.At(place).range, store_key);
     views_.emplace_back(store_key);
   }

@@ -22,7 +22,8 @@ class Prefetcher {
   explicit Prefetcher(PageStore& pages) : records_(pages.records()), pages_(pages) {}
 
   void Prefetch(std::span<const KeyRef> keys);
-  // These prefetch pages of the large collections among the keys of the last call of Prefetch.
+  // These prefetch pages of the large collections among the keys of the last call of Prefetch,
+  // which they have to follow at once.
   // Their functions get a key's index in that call. `arguments_of` returns the two arguments behind
   // the key in its command, or empty ones.
   using Arguments = std::array<std::string_view, 2>;
@@ -32,7 +33,8 @@ class Prefetcher {
  private:
   RecordStore& records_;
   PageStore& pages_;
-  std::vector<std::string> store_keys_;  // a reused buffer, as is `views_`
+  std::span<const std::string_view> roots_;  // the store keys of the last Prefetch
+  std::vector<std::string> page_keys_;       // a reused buffer, as is `views_`
   std::vector<std::string_view> views_;
 };
 

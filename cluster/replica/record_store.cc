@@ -8,6 +8,7 @@
 #include "cluster/record/hlc.h"
 #include "cluster/record/new_formats.h"
 #include "cluster/record/pages.h"
+#include "cluster/record/plain_record.h"
 #include "cluster/record/record_checksum.h"
 #include "cluster/record/shown_value.h"
 #include "cluster/record/small_collection.h"
@@ -270,10 +271,7 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
     NoteFormats({elements.data(), elements.size()});
   const Partition partition = record.partition();
   if (trees_.Follows(partition)) NoteChange(record, DigestNow(record));
-  ActorTable& actors = vnodes_.ActorsOf(partition);
-  is_packed ? EncodeStored(record.store_key, record.container, record.packed, actors, bytes_)
-            : EncodeStored(record.store_key, record.container, actors, bytes_,
-                           record.base ? &*record.base : nullptr);
+  Encode(record);
   // The digests of pages are in their directory.
   if (record.is_edited() && !ownership_.alone && !record.is_page())
     live_digest_cache_.Note(record.packed, record.container.context, record.live);
@@ -283,6 +281,19 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   Put(record, is_live);
   GiveBackLarge(bytes_);  // the copies for other nodes are yet to be made
   return bytes;
+}
+
+// Encodes the record into `bytes_`. A store of release 0.4 gets no plain record while it could
+// still go back.
+void RecordStore::Encode(const StoredRecord& record) {
+  ActorTable& actors = vnodes_.ActorsOf(record.partition());
+  if (!record.packed.empty())
+    return EncodeStored(record.store_key, record.container, record.packed, actors, bytes_);
+  const bool may_be_plain = has_new_formats_ || (is_new_ && are_members_exact_);
+  if (may_be_plain && EncodePlain(record.store_key, record.container, actors, bytes_))
+    return NoteNewFormat();
+  EncodeStored(record.store_key, record.container, actors, bytes_,
+               record.base ? &*record.base : nullptr);
 }
 
 // The first splice gives the record the form that later ones need (spliced_record.h).
@@ -450,9 +461,10 @@ int64_t RecordStore::ExpiredForAll(int64_t now_ms) const {
 // Expired values are dropped here and not left to the Reaper, because the Reaper may already have
 // passed their time in the expiry index.
 void RecordStore::DropExpired(Container& container, int64_t now_ms) const {
-  const bool is_lasting_string = container.elements.empty() && !container.versions.empty() &&
-                                 container.versions[0].expire_at == kNoExpiry;
-  if (ownership_.alone || is_lasting_string || container.HoldsCollection()) return;
+  const bool has_no_expiry =
+      container.elements.empty() &&
+      (container.versions.empty() || container.versions[0].expire_at == kNoExpiry);
+  if (ownership_.alone || has_no_expiry || container.HoldsCollection()) return;
   // Drop an expiry that is left without items. Otherwise it would apply to the next collection that
   // is created under this key (docs/internals/versions.md: R12).
   const bool counts = container.counter.IsLive();
@@ -538,6 +550,7 @@ void RecordStore::Settle(bool committed) {
   }
   GiveBackLarge(bytes_);
   GiveBackLarge(edited_);
+  store_keys_.Trim();
 }
 
 }  // namespace cartwheel::cluster

@@ -29,6 +29,7 @@
 #include "cluster/replica/open_keys.h"
 #include "cluster/replica/ownership.h"
 #include "cluster/replica/record_watcher.h"
+#include "cluster/replica/store_keys.h"
 #include "cluster/replica/tombstones.h"
 #include "cluster/replica/trees.h"
 #include "cluster/replica/vnodes.h"
@@ -118,6 +119,12 @@ class RecordStore {
   // returns kAbsent, or kDamaged if the record may stand under a damaged store key
   // (damaged_neighbours.h). In a cluster, the partition then rebuilds.
   std::expected<storage::Engine::Found, StoredRecord::State> Find(std::string_view store_key);
+  // Gives the record the store key of `ref`.
+  void Name(StoredRecord& record, const KeyRef& ref) {
+    const std::string_view store_key = store_keys_.Of(ref);
+    record.store_key.resize_and_overwrite(
+        store_key.size(), [store_key](char* at, size_t size) { return store_key.copy(at, size); });
+  }
   // Loads what is stored under record.store_key.
   void Load(StoredRecord& record) { LoadAs(record, nullptr); }
   // As Load, but leaves the items of a collection in `record.packed` if they need no decoding.
@@ -190,6 +197,11 @@ class RecordStore {
 
   // Call this when the store gets something of new_formats.h that is no element.
   void NoteNewFormat() { counts_due_ |= !std::exchange(has_new_formats_, true); }
+  // Call this for a store that was empty. Release 0.4 need not be able to open it again.
+  void NoteIsNew() { is_new_ = true; }
+  // Whether all members speak kExactProtocol. Until then no record gets a new format.
+  bool are_members_exact() const { return are_members_exact_; }
+  void SetMembersExact(bool are_exact) { are_members_exact_ = are_exact; }
 
   // Whether this node's replica of the partition has all writes that it ever acknowledged, so that
   // its answer counts toward R. It is always true for a partition that this node does not own.
@@ -219,6 +231,7 @@ class RecordStore {
   const Trees& trees() const { return trees_; }
   Tombstones& tombstones() { return tombstones_; }
   BlockRecords& block_records() { return block_records_; }
+  StoreKeys& store_keys() { return store_keys_; }
   ChangeFeed& feed() { return feed_; }
   OpenKeys& open_keys() { return open_keys_; }
   // `watcher` may be nullptr. Otherwise it must live until the next call.
@@ -256,6 +269,7 @@ class RecordStore {
   void LoadAs(StoredRecord& record, PackedElements* packed);
   void UnpackItems(StoredRecord& record);
   static RecordDigest DigestNow(const StoredRecord& record);
+  void Encode(const StoredRecord& record);
   void Put(const StoredRecord& record, bool is_live);
   size_t NoteSaved(StoredRecord& record, bool is_live, size_t record_bytes);
   void PutEdited(const StoredRecord& record);
@@ -286,11 +300,14 @@ class RecordStore {
   // no stored counts looks damaged at the next start, even if all its records are tombstones.
   bool counts_due_ = false;
   bool has_new_formats_;  // see new_formats.h
+  bool is_new_ = false;
+  bool are_members_exact_ = true;
   int64_t clock_lag_ms_ = 0;
 
   Volume volume_;
   Volume committed_volume_;
   LiveDigestCache live_digest_cache_;
+  StoreKeys store_keys_;
   std::string bytes_;  // a reused buffer, as are the next two
   std::string edited_;
   std::string edited_expiry_;

@@ -63,6 +63,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
       field_reaper_(*records_),
       reader_(*pages_),
       items_(*pages_) {
+  if (is_new) records_->NoteIsNew();
   if (!counts) damage_.emplace_back("the counts of keys: the records were counted anew");
   if (options.may_have_lost_writes || !damage_.empty()) Salvage(*pages_);
   incarnations_->Begin(options.may_have_lost_writes, is_new);
@@ -105,19 +106,8 @@ bool Replica::IsEmpty() const {
 
 // ---- reading
 
-bool Replica::IsLastAsked(const KeyRef& ref) const {
-  return last_asked_.size() == kStoreKeyPrefix + ref.key.size() && last_asked_.ends_with(ref.key) &&
-         static_cast<Database>(last_asked_[sizeof(Slot)]) == ref.database;
-}
-
-// The view is valid until the next call.
-std::string_view Replica::StoreKeyOf(const KeyRef& ref) {
-  if (!IsLastAsked(ref)) EncodeStoreKey(ref, last_asked_);
-  return last_asked_;
-}
-
 void Replica::LoadPacked(const KeyRef& ref, StoredRecord& record) {
-  IsLastAsked(ref) ? void(record.store_key = last_asked_) : EncodeStoreKey(ref, record.store_key);
+  records_->Name(record, ref);
   records_->LoadPacked(record);
 }
 
@@ -363,7 +353,6 @@ storage::Result<Replica::Committed> Replica::Commit() {
     if (committed) incarnations_->runs().Marked();
   }
   loaded_.Trim();
-  GiveBackLarge(last_asked_);
   evictor_.OnCommit();
   reaper_.OnCommit();
   if (!committed) records_->feed().Note({}, Cause::kCommitFailed);

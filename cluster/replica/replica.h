@@ -134,9 +134,11 @@ class Replica {
   // Returns a number that is another one after each write of the key to this replica. It may also
   // change without such a write.
   uint64_t VersionOf(const KeyRef& ref);
+  // As PartitionOfKey, for a key that is about to be loaded.
+  Partition PartitionOfUsed(const KeyRef& ref) { return PartitionOf(SlotIn(StoreKeyOf(ref))); }
   // Whether all members speak kExactProtocol, which StateOf has to know.
   bool are_members_exact() const { return pages_->are_members_exact(); }
-  void SetMembersExact(bool are_exact) { pages_->SetMembersExact(are_exact); }
+  void SetMembersExact(bool are_exact) { records_->SetMembersExact(are_exact); }
   // Whether the key's record is damaged, or may stand under a damaged store key.
   bool IsDamaged(const KeyRef& ref);
   // Returns false if a quick look shows that no value of the key has an expiry.
@@ -232,8 +234,8 @@ class Replica {
           const Options& options, bool is_new);
 
   const Ownership& ownership() const { return records_->ownership(); }
-  std::string_view StoreKeyOf(const KeyRef& ref);
-  bool IsLastAsked(const KeyRef& ref) const;
+  // The view is valid until the next call.
+  std::string_view StoreKeyOf(const KeyRef& ref) { return records_->store_keys().Of(ref); }
   void LoadPacked(const KeyRef& ref, StoredRecord& record);
   bool NeedsItems(const Change& change, const WriteOptions& options) const;
   Shown Look(Loaded& loaded, int64_t now_ms);
@@ -260,9 +262,7 @@ class Replica {
   ItemWriter items_;
   bool syncs_next_commit_ = false;
   bool is_in_home_ = true;
-  Loaded loaded_;  // the buffer for calls whose caller passes none
-  // The store key of the last question, such as IsDamaged. Several precede a write in a cluster.
-  std::string last_asked_;
+  Loaded loaded_;     // the buffer for calls whose caller passes none
   std::string text_;  // a reused buffer for the value of a counter as text
   // The values, as text, of the counters that were read since the last Commit. The results of Load
   // point into these strings.

@@ -408,7 +408,8 @@ void Vnodes::Stage() {
   StageActors();
   if (entry_.empty()) return;
   if (vnodes_due_ || journal_bytes_ + entry_.size() > kMostJournalBytes) StageVnodes();
-  const std::string key = EntryKey(next_entry_);
+  // A new journal uses the keys of the last one again, whose entries so leave the memory.
+  const std::string key = EntryKey(vnodes_staged_ ? 0 : next_entry_);
   char checksum[kChecksumBytes];
   StoreLittle<kChecksumBytes>(RecordChecksum(key, entry_), checksum);
   entry_.append(checksum, kChecksumBytes);
@@ -466,7 +467,7 @@ void Vnodes::Settle(bool committed) {
     restated_.clear();  // if the commit fails, the list stays for the next commit
     if (vnodes_staged_) {
       vnodes_due_ = false;
-      journal_bytes_ = 0;
+      journal_bytes_ = next_entry_ = 0;
       ++period_;
     }
     journal_bytes_ += entry_.size() + kBesideEntry;

@@ -93,6 +93,10 @@ class Vnodes {
   // that adds actors to the table must then call NoteActors, so that the table is stored.
   ActorTable& ActorsOf(Partition partition) { return At(partition).vnode.actors; }
   void NoteActors(Partition partition);
+  // Returns nullptr if the partition has no vnode yet.
+  const ActorTable* FindActors(Partition partition) const {
+    return held_[partition] == nullptr ? nullptr : &held_[partition]->vnode.actors;
+  }
 
   // Returns the dot for a new write of this vnode. If the turn's commit fails, this run of the node
   // does not use the dot's number again, but the next run may. So after such a failure the dot does

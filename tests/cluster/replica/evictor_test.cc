@@ -254,7 +254,7 @@ TEST_F(EvictorTest, TheVolumeIsWhatKeysAndRecordsTake) {
   const auto record = static_cast<int64_t>(store_.RecordBytes({0, "key"}) + StoreKey("key").size());
   EXPECT_EQ(store_.records().volume(), record);
   Put("key", "another value");
-  EXPECT_EQ(store_.records().volume(), record + 8);
+  EXPECT_EQ(store_.records().volume(), record + 8 + 1);  // and where its writes began
   ASSERT_TRUE(store_.Commit().has_value());
   store_.Write({0, "key"}, Change::Delete(), kNow);
   EXPECT_EQ(store_.records().volume(), 0);

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/record/plain_record.h"
 #include "cluster/replica/key_walk.h"
 #include "storage/memory_engine.h"
 
@@ -47,6 +48,23 @@ class RecordStoreTest : public testing::Test {
   std::vector<std::string> damage_;
   RecordStore store_{*engine_, {}, 1, {}, damage_};
 };
+
+TEST_F(RecordStoreTest, WritesPlainRecordsOnlyWhereTheEarlierReleaseIsNotNeededAgain) {
+  const auto writes_plain = [this] {
+    Put("key", "value");
+    store_.StageCounts();
+    const bool is_plain = PeekIsPlain(*engine_->Get(Keyspace::kData, Load("key").store_key));
+    EXPECT_EQ(engine_->Get(Keyspace::kMeta, kCountsKey)->front(),
+              is_plain ? kCountsOfNewFormats : kCountsFormat);
+    return is_plain;
+  };
+  EXPECT_FALSE(writes_plain());
+  store_.NoteIsNew();
+  store_.SetMembersExact(false);
+  EXPECT_FALSE(writes_plain());
+  store_.SetMembersExact(true);
+  EXPECT_TRUE(writes_plain());
+}
 
 TEST_F(RecordStoreTest, ARecordItsCountItsExpiryAndItsBytesChangeTogether) {
   Put("key", "value", kNow + 100);

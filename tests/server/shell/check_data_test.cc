@@ -96,7 +96,7 @@ TEST_F(CheckDataTest, AnEmptyStoreIsSound) {
 
 TEST_F(CheckDataTest, NamesADamagedRecordOfTheDataFile) {
   MakeStore();
-  Overwrite(FileWith("data.mdb", "key50\x21"), "key50", "key5x");
+  Overwrite(FileWith("data.mdb", "key50\xb1"), "key50", "key5x");
   const DataReport report = CheckData(data_);
   EXPECT_EQ(report.exit_code, 1) << report.text;
   EXPECT_THAT(report.text, HasSubstr("key5x"));

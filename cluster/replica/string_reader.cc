@@ -1,0 +1,44 @@
+#include "cluster/replica/string_reader.h"
+
+#include "cluster/record/container_codec.h"
+#include "cluster/record/shown_value.h"
+
+namespace cartwheel::cluster {
+
+std::span<const std::optional<Value>> StringReader::Read(std::span<const KeyRef> keys,
+                                                         int64_t now_ms) {
+  if (store_keys_.size() < keys.size()) store_keys_.resize(keys.size());
+  views_.clear();
+  for (const KeyRef& ref : keys) {
+    std::string& store_key = store_keys_[views_.size()];
+    EncodeStoreKey(ref, store_key);
+    views_.emplace_back(store_key);
+    records_.vnodes().Prefetch(PartitionOf(SlotIn(store_key)));
+  }
+  found_.resize(keys.size());
+  records_.engine().Peek(storage::Keyspace::kData, views_, found_);
+  values_.clear();
+  counts_.clear();
+  while (values_.size() < keys.size() && AddValue(values_.size(), now_ms)) {
+  }
+  return values_;
+}
+
+bool StringReader::AddValue(size_t key, int64_t now_ms) {
+  const storage::InMemory& found = found_[key];
+  if (found.state == storage::InMemory::State::kDeleted) {
+    values_.emplace_back();
+    return true;
+  }
+  const ActorTable* const actors = records_.vnodes().FindActors(PartitionOfRead(key));
+  if (!found.is_sound || actors == nullptr || !PeekHasNoItems(found.value) ||
+      !DecodeSound(found.value, *actors, container_, nullptr) || container_.versions.size() > 1)
+    return false;
+  std::optional<Value> value = ShownValue(container_, now_ms, text_);
+  if (value ? !value->is_plain() : !container_.IsDeleted()) return false;
+  if (value && value->bytes.data() == text_.data()) value->bytes = counts_.emplace_back(text_);
+  values_.push_back(value);
+  return true;
+}
+
+}  // namespace cartwheel::cluster
