@@ -129,7 +129,7 @@ foreach(suite transfer.Live transfer.Files transfer.Copies rolling.Restarts pipe
     recovery.Cache recovery.LostDisks stored.Release02 stored.Release03 stored.Release04
     connections.Gone connections.Pipelines results.Commands results.Scripts round_trip.Data round_trip.Files sources.Single sources.Cluster
     sources.WholeCluster sources.Sentinel sources.WithoutReplication sources.Inspections replay.Replay way_back.Alone way_back.Cluster
-    io_threads.Moves operating.Copies operating.AddressSpace operating.AsStandalone operating.HotKeys
+    io_threads.Moves thread_reads.ThreadReads operating.Copies operating.AddressSpace operating.AsStandalone operating.HotKeys
     operating.Closed operating.Agreement
     regions.Members regions.Clients census.Cases cost.Log local_nodes.Machines backup.Alone backup.Cluster
     backup.Bucket json.Documents search.Indexes)

@@ -13,6 +13,12 @@ bool ReadLeases::Allows(Partition partition, const Levels& levels, int64_t now_u
          std::ranges::count(ring_.OwnersOf(partition), self_) > 0;
 }
 
+bool ReadLeases::IsKnownToAllow(Partition partition, const Levels& levels, int64_t now_us) const {
+  return levels.pr == 0 && levels.r <= options_.levels.r && !levels.reads_any_owner() &&
+         !store_.is_alone() && teams_.are_leases_enabled() &&
+         teams_.IsKnownToRead(partition, now_us);
+}
+
 bool ReadLeases::AllowsAll(const Levels& levels, int64_t now_us) {
   return std::ranges::all_of(
       std::views::iota(Partition{0}, Partition{kPartitions}),

@@ -28,7 +28,9 @@ class ReadLeases {
   // must be taken from the clock after the request has arrived. If the read needs a lease, the call
   // also makes this node ask for it.
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
-  // The same for a read of all partitions. The cluster must be one team.
+  // Whether Allows is known to be true, and under a lease. It changes nothing.
+  bool IsKnownToAllow(Partition partition, const Levels& levels, int64_t now_us) const;
+  // As Allows, for a read of all partitions. The cluster must be one team.
   bool AllowsAll(const Levels& levels, int64_t now_us);
   // Whether this node has a lease for each partition that it owns. It asks for the missing ones.
   bool HasAll(int64_t now_us);

@@ -43,6 +43,10 @@ class CatchUp {
   // Returns true if at least `owners` owners are known to be complete in the partition, this node
   // being one of them, and this replica has every dot that any complete follower has reported.
   bool IsCurrent(Partition partition, size_t owners);
+  // Whether IsCurrent would say so from what it has found before.
+  bool IsKnownCurrent(Partition partition, size_t owners) const {
+    return current_[partition] && owners <= majority_ && context_.store.IsComplete(partition);
+  }
 
   // Starts a comparison with each follower that has reported dots which this replica still lacks.
   // For the `leaving` partitions it does so at once. For the others it waits half a second first,

@@ -169,16 +169,31 @@ void OwnTeam::NoteCopy(Partition partition, LogIndex index, int64_t now_us) {
 
 // Whether this node is the holder, and its replica has what an exact read of the partition shows.
 bool OwnTeam::IsReadable(Partition partition) {
-  return MayDecide(partition) && replica_.has_ended_leases() && IsShared(partition) &&
+  return IsReadableIfCurrent(partition) &&
          catch_up_.IsCurrent(partition, replica_.log().majority());
 }
 
-// A seal of an epoch that this node has not adopted may have handed the partition over.
+bool OwnTeam::IsReadableIfCurrent(Partition partition) const {
+  return MayDecide(partition) && replica_.has_ended_leases() && IsShared(partition);
+}
+
 bool OwnTeam::MayRead(Partition partition, int64_t now_us) {
-  if (others_.empty()) return IsReadable(partition);
-  if (lease_.Want(now_us)) WakeAt(now_us);
+  if (!others_.empty() && lease_.Want(now_us)) WakeAt(now_us);
+  return HasLease(partition, now_us) &&
+         (!office_ || catch_up_.IsCurrent(partition, replica_.log().majority()));
+}
+
+bool OwnTeam::IsKnownToRead(Partition partition, int64_t now_us) const {
+  return HasLease(partition, now_us) &&
+         (!office_ || catch_up_.IsKnownCurrent(partition, replica_.log().majority()));
+}
+
+// The holder also has to be current in the partition. For a follower, a seal of an epoch that this
+// node has not adopted may have handed the partition over.
+bool OwnTeam::HasLease(Partition partition, int64_t now_us) const {
+  if (others_.empty()) return IsReadableIfCurrent(partition);
   if (!lease_.Lasts(now_us)) return false;
-  if (office_) return office_->is_exact && IsReadable(partition);
+  if (office_) return office_->is_exact && IsReadableIfCurrent(partition);
   return lease_.IsSettled(partition) && context_.store.IsComplete(partition) &&
          (replica_.log().state().sealed_epoch <= context_.ring.epoch() ||
           IsPlanted(Mutation::kConfirmsAnyEpoch));

@@ -79,6 +79,8 @@ class OwnTeam {
   // Whether this replica has all released entries of the partition, and shows nothing but entries.
   // It may show some that are not released yet. The call makes this node ask for the lease.
   bool MayRead(Partition partition, int64_t now_us);
+  // As MayRead, but it asks for no lease and changes nothing. It may be false where that is true.
+  bool IsKnownToRead(Partition partition, int64_t now_us) const;
   // The same for several partitions: see Teams::Readable.
   PartitionSet Readable(PartitionSet wanted, int64_t since_us, int64_t now_us);
   const OwnLease& lease() const { return lease_; }
@@ -152,7 +154,9 @@ class OwnTeam {
   void AskAboutUnshared(Office& office, int64_t now_us);
   void AnswerLease(NodeId from, const AskLease& question, int64_t now_us);
   void TellReleases(Office& office);
+  bool IsReadableIfCurrent(Partition partition) const;
   bool IsReadable(Partition partition);
+  bool HasLease(Partition partition, int64_t now_us) const;
   CarriedWrites::OnMissed Owing() {
     return [this](NodeId node, std::string_view names) { replica_.Owe(node, names, now_); };
   }

@@ -253,6 +253,12 @@ bool Teams::MayRead(Partition partition, int64_t now_us) {
   return may_read && context_.store.vnodes().losses() == losses_;
 }
 
+bool Teams::IsKnownToRead(Partition partition, int64_t now_us) const {
+  const OwnTeam* const team = of_partition_[partition];
+  return team != nullptr && team->duties().serving[partition] &&
+         team->IsKnownToRead(partition, now_us) && context_.store.vnodes().losses() == losses_;
+}
+
 bool Teams::IsLeaseComing(Partition partition, int64_t now_us) const {
   const OwnTeam* const team = of_partition_[partition];
   return team != nullptr && team->term() == kNoTerm && team->lease().IsComing(now_us);

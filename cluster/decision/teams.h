@@ -106,6 +106,7 @@ class Teams final : private MergeWatcher {
   bool are_leases_enabled() const { return leases_.is_enabled; }
   // See OwnTeam::MayRead, and for a follower OwnLease::IsComing.
   bool MayRead(Partition partition, int64_t now_us);
+  bool IsKnownToRead(Partition partition, int64_t now_us) const;
   bool IsLeaseComing(Partition partition, int64_t now_us) const;
   // Returns those of the partitions in which this replica has all that was released by `since_us`.
   // While leases are disabled, that takes a round of questions which began no earlier.

@@ -135,6 +135,7 @@ class Coordinator {
   const CoordinatedCall* NextRelay();
   void On(const ForRelay& relay, CallResult result, cluster::Time now);
   void CountSloppyInUpgrade() { ++counts_.sloppy_in_upgrade; }
+  void CountLoneReads(uint64_t keys) { counts_.lone_reads += keys; }
   void CountSloppyByWish() { ++counts_.sloppy_by_wish; }
 
   UnreleasedReads& unreleased_reads() { return unreleased_; }

@@ -78,6 +78,11 @@ class Router {
     hops_.coordinated_here += has_read ? 1 : 0;
     return has_read;
   }
+  // Counts reads that this replica has answered without ReadLocally.
+  void CountLocalReads(uint64_t commands, uint64_t keys) {
+    hops_.coordinated_here += commands;
+    coordinator_.CountLoneReads(keys);
+  }
   void Forget(const cluster::SessionContext& session);
 
   void On(cluster::NodeId from, const cluster::ForwardReply& message, cluster::Time now);

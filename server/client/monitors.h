@@ -30,8 +30,9 @@ class Monitors {
   void Remove(Session& session);
   // Shows a command that runs on this node.
   void Feed(const Session& from, const Command& command, Args args, Now now) {
-    if (!monitors_.empty() || relay_) Write(from, command, args, now);
+    if (wants_lines()) Write(from, command, args, now);
   }
+  bool wants_lines() const { return !monitors_.empty() || relay_; }
 
   // ---- in a cluster
 

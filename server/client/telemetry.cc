@@ -92,10 +92,7 @@ void Telemetry::CountReply(const Command& command, Now now, int64_t took_us, boo
   CommandStatistics& counters = statistics_.commands[IndexOf(command)];
   counters.microseconds += took_us;
   if (has_failed) ++counters.failed_calls;
-  if (config_.latency_tracking) {
-    if (counters.latency == nullptr) counters.latency = std::make_unique<DurationHistogram>();
-    counters.latency->Record(took_us);
-  }
+  if (config_.latency_tracking) counters.Latency().Record(took_us);
   if (config_.latency_monitor_threshold > 0)
     NoteDuration(command.HasFlag(kFast) ? "fast-command" : "command", took_us, now);
 }

@@ -81,7 +81,7 @@ class Telemetry {
   SlowLog& slow_log() { return slow_log_; }
   LatencyMonitor& latency_monitor() { return latency_monitor_; }
   ConflictLog& conflicts() { return conflicts_; }
-  const HotKeys& hot_keys() const { return hot_keys_; }
+  HotKeys& hot_keys() { return hot_keys_; }
   Now started_at() const { return started_at_; }
   double ops_per_second() const { return ops_rate_.per_second(); }
   double input_bytes_per_second() const { return input_rate_.per_second(); }

@@ -228,6 +228,7 @@ void AddStats(InfoContext& info) {
   text.Add("total_writes_processed", statistics.total_writes_processed);
   text.Add("io_threaded_reads_processed", statistics.io_threaded_reads_processed);
   text.Add("io_threaded_writes_processed", statistics.io_threaded_writes_processed);
+  text.Add("io_threaded_commands_processed", statistics.io_threaded_commands_processed);
   text.Add("client_query_buffer_limit_disconnections",
            statistics.client_query_buffer_limit_disconnections);
   text.Add("client_output_buffer_limit_disconnections",

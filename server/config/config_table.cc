@@ -86,9 +86,9 @@ constexpr Option kOptions[] = {
     {"tcp-backlog", kNetwork, kAtStart, Int{&Config::tcp_backlog, 0, kMaxInt},
      "Connections the kernel may hold before they are accepted."},
     {"io-threads", kNetwork, kAtStart, Int{&Config::io_threads, 0, 256},
-     "Threads that serve clients' sockets and their TLS under load, the main thread included. 0 "
-     "chooses by the cores that the node may use: 1 with up to three, else one fewer than the "
-     "cores, and at most 8."},
+     "Threads that serve clients' sockets, their TLS and their reads of strings under load, the "
+     "main thread included. 0 chooses by the cores that the node may use: 1 with up to three, else "
+     "one fewer than the cores, and at most 8."},
     {"io-threads-always-active", kNetwork, kAnyTime, BoolField{&Config::io_threads_always_active},
      "The I/O threads serve clients also without load. For tests and measurements."},
     {"tcp-keepalive", kNetwork, kAnyTime, Int64{&Config::tcp_keepalive, 0, kMaxInt},

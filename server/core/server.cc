@@ -8,6 +8,7 @@
 #include "server/blocks/spanning/spanning_blocks.h"
 #include "server/calls/local_calls.h"
 #include "server/client/client_eviction.h"
+#include "server/core/thread_reads.h"
 #include "server/execute/stored_items.h"
 #include "server/peers/node_driver.h"
 #include "storage/mutation.h"
@@ -123,6 +124,10 @@ void Server::Disconnect(Session& session) {
   calls_->Forget(session);
   if (spanning_ != nullptr) spanning_->Forget(session.seen);
   clients_.Remove(session);
+}
+
+std::unique_ptr<ThreadReads> Server::NewThreadReads() {
+  return std::make_unique<ThreadReads>(parts_, executor_);
 }
 
 // A reply from other nodes may let a block run here, and a block that ends may make a reply known.

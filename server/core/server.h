@@ -44,6 +44,7 @@
 namespace cartwheel::server {
 
 class Server;
+class ThreadReads;
 
 // All that a Server has beyond its core. The core knows no feature: they take part in its turns as
 // TurnParts, and handlers find them among the Parts.
@@ -80,6 +81,9 @@ class Server {
   bool WantsInput(const Session& session, Now now) const {
     return clients_.WantsInput(session, pauses_.is_paused(), now);
   }
+
+  // Returns an object for one I/O thread, which must not outlive the server.
+  std::unique_ptr<ThreadReads> NewThreadReads();
 
   // ---- inputs from other members; a node without peers ignores them
 

@@ -135,6 +135,9 @@ class Executor {
   void WriteAlone(const cluster::KeyRef& ref, const cluster::Change& change, int64_t now_ms);
   void WriteAlone(const KeyView& view, int64_t now_ms);
 
+  // Notes a read of the key for eviction.
+  void NoteUse(const cluster::KeyRef& ref, cluster::Time now);
+
   // Whether changes were made since the last commit. If so, new replies depend on the next commit.
   bool uncommitted() const { return uncommitted_; }
   void NoteChange() { uncommitted_ = true; }
@@ -180,7 +183,6 @@ class Executor {
                 std::span<const cluster::SiblingHead> siblings);
   void NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,
                      std::span<const cluster::SiblingHead> siblings, int64_t now_ms);
-  void NoteUse(const cluster::KeyRef& ref, cluster::Time now);
   void NoteRestore(const cluster::KeyRef& ref, const cluster::UsageSketch::Earlier& use,
                    int64_t now_ms);
 

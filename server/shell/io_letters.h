@@ -1,8 +1,8 @@
 // What the main thread and an I/O thread tell each other about a client's socket.
 //
 // The main thread has a UvRelayedStream for the socket, and the I/O thread a UvRelay. Each names
-// the other in its letters, and never touches it. The last order is Close, and the last report
-// Closed: so no letter reaches an object that is gone.
+// the other in its letters. Only UvRelay::SessionInStep looks at the other one. The last order is
+// Close, and the last report Closed: so no letter reaches an object that is gone.
 #pragma once
 
 #include <cstddef>
@@ -47,8 +47,9 @@ struct IoReport {
     std::string bytes;
   };
   struct EndOfInput {};
-  // How far the last Send has come.
+  // How far the socket's output has come: the last Send, or replies of the thread's own.
   struct Sent {
+    uint64_t sends;  // how many orders Send have arrived
     size_t unsent_bytes;
     bool is_complete;
   };
@@ -64,14 +65,17 @@ struct IoReport {
   };
   struct Stays {};
   struct Closed {};
-  // A line for the log. It is about no stream.
+  // The last two are about no stream.
+  struct WantsTurn {};
+  // A line for the log.
   struct Refused {
     std::string address;
     std::string reason;
   };
 
   UvRelayedStream* to;
-  std::variant<Secured, Input, EndOfInput, Sent, Broken, Ended, GivenBack, Stays, Closed, Refused>
+  std::variant<Secured, Input, EndOfInput, Sent, Broken, Ended, GivenBack, Stays, Closed, WantsTurn,
+               Refused>
       what;
 };
 

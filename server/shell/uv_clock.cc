@@ -8,4 +8,8 @@ int64_t ReadClock(clockid_t clock) {
   return time.tv_sec * 1'000'000 + time.tv_nsec / 1000;
 }
 
+Now ReadClocks() {
+  return {.unix_us = ReadClock(CLOCK_REALTIME), .monotonic_us = ReadClock(CLOCK_BOOTTIME)};
+}
+
 }  // namespace cartwheel::server

@@ -4,9 +4,12 @@
 #include <cstdint>
 #include <ctime>
 
+#include "server/text/now.h"
+
 namespace cartwheel::server {
 
 // Returns microseconds.
 int64_t ReadClock(clockid_t clock);
+Now ReadClocks();
 
 }  // namespace cartwheel::server

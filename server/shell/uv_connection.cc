@@ -94,7 +94,7 @@ bool UvConnection::MoveToIoThread() {
   session_->endpoint.fd = socket->file;
   session_->socket.is_on_io_thread = true;
   std::exchange(direct_, nullptr)->set_on_deleted(nullptr);
-  relayed_ = &loop_.io_threads().Serve(*this, *std::move(socket));
+  relayed_ = &loop_.io_threads().Serve(*this, *session_, *std::move(socket));
   FollowStream();
   relayed_->SetReading(loop_.server().WantsInput(*session_, loop_.now()));
   return true;
@@ -116,6 +116,7 @@ void UvConnection::TakeBack(UvStream::Detached socket) {
 }
 
 void UvConnection::OnSecured() {
+  loop_.Enter();
   session_->socket.shakes_hands = false;
   OnSent();
 }
@@ -132,6 +133,7 @@ bool UvConnection::OnEndOfInput() {
 // A client that writes and closes at once resets the connection at the first reply. Redis has run
 // all of its requests by then, and this node may still delay some.
 bool UvConnection::OnBroken(const std::string& /*reason*/) {
+  loop_.Enter();
   if (!session_->held_back() || session_->Is<MustRead>()) return false;
   is_broken_ = true;
   OnSent();
@@ -143,6 +145,11 @@ void UvConnection::OnEnd(const std::string& reason) {
 }
 
 void UvConnection::OnSent() {
+  loop_.Enter();
+  // A client that reads the replies of an I/O thread slowly is not idle.
+  if (relayed_ != nullptr &&
+      relayed_->unsent_bytes() != std::exchange(relayed_unsent_, relayed_->unsent_bytes()))
+    session_->last_active_us = loop_.now().monotonic_us;
   ReportProgress();
   loop_.server().parts().clients.Touch(*session_);
 }

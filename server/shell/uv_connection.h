@@ -65,7 +65,8 @@ class UvConnection final : UvStream::Owner {
   UvRelayedStream* relayed_ = nullptr;
   Session* session_ = nullptr;  // null once closed
   int64_t held_since_us_ = 0;
-  bool is_broken_ = false;  // the session finishes its requests, and its replies are dropped
+  size_t relayed_unsent_ = 0;  // as last reported
+  bool is_broken_ = false;     // the session finishes its requests, and its replies are dropped
 };
 
 }  // namespace cartwheel::server

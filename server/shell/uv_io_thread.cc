@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "server/shell/uv_clock.h"
+#include "server/shell/uv_loop.h"
 #include "server/shell/uv_relay.h"
 
 namespace cartwheel::server {
@@ -21,12 +22,12 @@ void OpenFileOfLoop(uv_loop_t* loop) {
 }  // namespace
 
 std::expected<std::unique_ptr<UvIoThread>, std::string> UvIoThread::Start(
-    uv_loop_t* main_loop, std::function<void(IoReport&)> receive) {
-  std::unique_ptr<UvIoThread> io(new UvIoThread);
+    UvLoop& main_loop, std::function<void(IoReport&)> receive) {
+  std::unique_ptr<UvIoThread> io(new UvIoThread(main_loop));
   if (const int code = uv_loop_init(&io->loop_); code != 0)
     return std::unexpected(uv_strerror(code));
   OpenFileOfLoop(&io->loop_);
-  io->reports_.Open(main_loop, std::move(receive));
+  io->reports_.Open(main_loop.loop(), std::move(receive));
   io->orders_.Open(&io->loop_, [io = io.get()](IoOrder& order) { io->Obey(order); });
   // Signals are for the main thread; a thread inherits the mask of its maker.
   sigset_t all;
@@ -56,10 +57,17 @@ void UvIoThread::Run() {
   uv_timer_init(&loop_, &timer_);
   uv_prepare_init(&loop_, &prepare_);
   timer_.data = prepare_.data = this;
-  uv_prepare_start(&prepare_, [](uv_prepare_t* prepare) {
-    static_cast<UvIoThread*>(prepare->data)->reports_.Post();
-  });
+  uv_prepare_start(
+      &prepare_, [](uv_prepare_t* prepare) { static_cast<UvIoThread*>(prepare->data)->EndTurn(); });
   uv_run(&loop_, UV_RUN_DEFAULT);
+}
+
+// The main thread works on its share while this one writes.
+void UvIoThread::EndTurn() {
+  if (reader_.Answer()) Report(nullptr, IoReport::WantsTurn{});
+  reports_.Post();
+  reader_.SendReplies();
+  reports_.Post();
 }
 
 void UvIoThread::Obey(IoOrder& order) {

@@ -1,5 +1,5 @@
 // One I/O thread: a loop of its own that reads, decrypts, encrypts and writes for clients' sockets.
-// It knows nothing of the server, and shares nothing with the main thread but two mailboxes.
+// It talks to the main thread through two mailboxes. Only its UvThreadReader looks at the server.
 #pragma once
 
 #include <array>
@@ -18,6 +18,7 @@
 #include "server/shell/io_letters.h"
 #include "server/shell/uv_mailbox.h"
 #include "server/shell/uv_stream.h"
+#include "server/shell/uv_thread_reader.h"
 
 namespace cartwheel::server {
 
@@ -27,7 +28,7 @@ class UvIoThread final : public UvStream::Host {
 
   // `main_loop` calls `receive` for each report. The error is libuv's text.
   static std::expected<std::unique_ptr<UvIoThread>, std::string> Start(
-      uv_loop_t* main_loop, std::function<void(IoReport&)> receive);
+      UvLoop& main_loop, std::function<void(IoReport&)> receive);
   // An order waits here until PostOrders.
   template <typename What>
   void Order(UvRelay* to, What what) {
@@ -38,6 +39,7 @@ class UvIoThread final : public UvStream::Host {
   // turn.
   void Stop();
   int64_t cpu_us();
+  UvThreadReader& reader() { return reader_; }
 
   // ---- for its relays
 
@@ -54,9 +56,10 @@ class UvIoThread final : public UvStream::Host {
   void WarnOfClient(const std::string& address, const std::string& reason) override;
 
  private:
-  UvIoThread() = default;
+  explicit UvIoThread(UvLoop& main_loop) : reader_(main_loop) {}
 
   void Run();
+  void EndTurn();
   void Obey(IoOrder& order);
   void ReportProgress();
 
@@ -65,6 +68,7 @@ class UvIoThread final : public UvStream::Host {
   uv_timer_t timer_{};
   UvMailbox<IoOrder> orders_;
   UvMailbox<IoReport> reports_;
+  UvThreadReader reader_;
   std::set<UvRelay*> watched_;
   std::array<char, 128UL << 10> read_buffer_;
   std::thread thread_;

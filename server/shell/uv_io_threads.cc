@@ -13,7 +13,7 @@ namespace cartwheel::server {
 std::expected<void, std::string> UvIoThreads::Start() {
   const int wanted = loop_.server().parts().options.io_threads;
   for (size_t i = 0; std::cmp_less(i + 1, wanted); ++i) {
-    auto io = UvIoThread::Start(loop_.loop(), [this, i](IoReport& report) { Receive(i, report); });
+    auto io = UvIoThread::Start(loop_, [this, i](IoReport& report) { Receive(i, report); });
     if (!io) {
       return std::unexpected("cannot start the threads of io-threads " + std::to_string(wanted) +
                              ": " + io.error());
@@ -45,10 +45,15 @@ void UvIoThreads::NoteLoad(int64_t length_us, size_t active_clients) {
   demand_.Note({length_us, cpu_us - std::exchange(cpu_us_, cpu_us), active_clients});
 }
 
-UvRelayedStream& UvIoThreads::Serve(UvStream::Owner& owner, UvStream::Detached socket) {
+UvRelayedStream& UvIoThreads::Serve(UvStream::Owner& owner, Session& session,
+                                    UvStream::Detached socket) {
   Thread& thread = *std::ranges::min_element(threads_, {}, &Thread::streams);
   ++thread.streams;
-  return *new UvRelayedStream(*thread.io, owner, std::move(socket));
+  return *new UvRelayedStream(*thread.io, owner, session, std::move(socket));
+}
+
+void UvIoThreads::TakeTallies() {
+  for (const Thread& thread : threads_) thread.io->reader().HandOver();
 }
 
 void UvIoThreads::PostOrders() {
@@ -56,12 +61,15 @@ void UvIoThreads::PostOrders() {
 }
 
 void UvIoThreads::Receive(size_t thread, IoReport& report) {
+  loop_.Enter();
   // As on the main thread, the peers are heard between reading a request and running it.
   if (std::holds_alternative<IoReport::Input>(report.what)) loop_.HearPeersFirst();
   std::visit(
       [&]<typename Report>(Report& what) {
         if constexpr (std::is_same_v<Report, IoReport::Refused>) {
           loop_.WarnOfClient(what.address, what.reason);
+        } else if constexpr (std::is_same_v<Report, IoReport::WantsTurn>) {
+          loop_.HearPeers();
         } else {
           report.to->On(what);
         }

@@ -14,6 +14,7 @@
 
 namespace cartwheel::server {
 
+class Session;
 class UvLoop;
 
 class UvIoThreads {
@@ -31,7 +32,9 @@ class UvIoThreads {
   void NoteLoad(int64_t length_us, size_t active_clients);
 
   // Gives the socket to the thread that has the fewest.
-  UvRelayedStream& Serve(UvStream::Owner& owner, UvStream::Detached socket);
+  UvRelayedStream& Serve(UvStream::Owner& owner, Session& session, UvStream::Detached socket);
+  // Takes over what the threads have counted since the last turn.
+  void TakeTallies();
   // Sends the orders of this turn.
   void PostOrders();
 

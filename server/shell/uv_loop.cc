@@ -45,25 +45,36 @@ UvLoop::~UvLoop() {
   uv_loop_close(&loop_);
 }
 
+void UvLoop::TakeTurnLock() {
+  turn_lock_.BeginTurn();
+  has_entered_ = true;
+  io_threads_.TakeTallies();
+}
+
 Now UvLoop::now() {
+  Enter();
   if (!turn_running_) {
     turn_running_ = true;
-    now_ = {.unix_us = ReadClock(CLOCK_REALTIME), .monotonic_us = ReadClock(CLOCK_BOOTTIME)};
+    now_ = ReadClocks();
     if (peers_) peers_->BeginTurn(now_.monotonic_us);
   }
   return now_;
 }
 
 void UvLoop::HearPeersFirst(const UvStream* but) {
-  constexpr int64_t kEveryUs = 5'000;  // a quarter of the time that a write waits for this node
-  if (peers_ == nullptr || ReadClocksAgain().monotonic_us - heard_peers_us_ < kEveryUs) return;
-  heard_peers_us_ = now_.monotonic_us;
+  Enter();
+  if (peers_ != nullptr && ReadClocksAgain().monotonic_us >= must_hear_peers_us()) HearPeers(but);
+}
+
+void UvLoop::HearPeers(const UvStream* but) {
+  if (peers_ == nullptr) return;
+  heard_peers_us_ = now().monotonic_us;
   peers_->ReadNow(but);
 }
 
 // On all addresses of `bind`; nothing for port 0.
 std::expected<void, std::string> UvLoop::ListenAt(int port, std::string_view option) {
-  const Config& config = server_.parts().config;
+  const Config& config = server().parts().config;
   for (const std::string& address : config.bind) {
     if (port == 0) break;
     const bool optional = address.starts_with('-');
@@ -79,7 +90,7 @@ std::expected<void, std::string> UvLoop::ListenAt(int port, std::string_view opt
 }
 
 std::expected<void, std::string> UvLoop::Listen() {
-  const Config& config = server_.parts().config;
+  const Config& config = server().parts().config;
   if (auto done = ListenAt(config.port, "port"); !done) return done;
   if (config.tls_port != 0 && config.tls_port == config.port)
     return std::unexpected("tls-port is `port` too; set port 0 to speak TLS only");
@@ -129,6 +140,7 @@ bool UvLoop::Run() {
   uv_prepare_start(&prepare_, [](uv_prepare_t* prepare) {
     auto* loop = static_cast<UvLoop*>(prepare->data);
     if (loop->turn_running_) loop->EndTurn();
+    if (std::exchange(loop->has_entered_, false)) loop->turn_lock_.EndTurn();
   });
   uv_check_start(&check_, [](uv_check_t* check) { static_cast<UvLoop*>(check->data)->EndTurn(); });
   ScheduleTimer();
@@ -143,8 +155,8 @@ bool UvLoop::Run() {
 
 void UvLoop::OnSignal(int number) {
   if (number != SIGHUP)
-    return server_.parts().lifecycle.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
-  server_.parts().option_changes.ReadFilesAgain(now());
+    return server().parts().lifecycle.RequestShutdown(number == SIGINT ? "SIGINT" : "SIGTERM");
+  server().parts().option_changes.ReadFilesAgain(now());
 }
 
 void UvLoop::WarnOfClient(const std::string& address, const std::string& reason) {
@@ -153,8 +165,9 @@ void UvLoop::WarnOfClient(const std::string& address, const std::string& reason)
 }
 
 void UvLoop::OnTimer() {
+  Enter();
   for (UvConnection* connection : connections_) connection->ReportProgress();
-  server_.Tick(now());
+  server().Tick(now());
   long_work_.Look(now().monotonic_us);
   site_.CloseOverdue(now().monotonic_us);
   if (io_threads_.are_running()) PlaceSockets();
@@ -184,13 +197,13 @@ void UvLoop::PlaceSockets() {
 // Commit, then send.
 void UvLoop::EndTurn() {
   const Now turn_time = now();
-  server_.EndTurn(turn_time);
+  server().EndTurn(turn_time);
   held_until_us_ = INT64_MAX;
   // First, as clients wait for what the peers answer.
   if (peers_) peers_->Flush();
   shutting_down_ ? sources_.Close() : sources_.Flush();
   FlushClients();
-  if (server_.parts().lifecycle.may_stop()) BeginShutdown();
+  if (server().parts().lifecycle.may_stop()) BeginShutdown();
   io_threads_.PostOrders();
   ScheduleTimer();
   if (peers_) peers_->EndTurn(ReadClock(CLOCK_BOOTTIME));
@@ -199,13 +212,13 @@ void UvLoop::EndTurn() {
 
 void UvLoop::FlushClients() {
   flushed_.clear();
-  for (Session* session : server_.touched())
+  for (Session* session : server().touched())
     flushed_.push_back(static_cast<UvConnection*>(session->socket.handle));
   for (UvConnection* connection : held_) {
     if (!connection->is_touched()) flushed_.push_back(connection);
   }
   held_.clear();
-  server_.ClearTouched();
+  server().ClearTouched();
   for (UvConnection* connection : flushed_)
     connection->HoldsOutput() ? held_.push_back(connection) : connection->Flush();
 }
@@ -219,7 +232,7 @@ bool UvLoop::MayHold(int64_t& since_us) {
 }
 
 void UvLoop::ScheduleTimer() {
-  const int64_t deadline = std::min(server_.NextDeadline(), held_until_us_);
+  const int64_t deadline = std::min(server().NextDeadline(), held_until_us_);
   if (deadline == scheduled_us_ && uv_is_active(reinterpret_cast<uv_handle_t*>(&timer_)) != 0)
     return;
   if (uv_is_closing(reinterpret_cast<uv_handle_t*>(&timer_)) != 0) return;
@@ -254,6 +267,7 @@ void UvLoop::Remove(UvConnection& connection) {
 }
 
 void UvLoop::ForceShutdown() {
+  Enter();
   for (UvConnection* connection : std::set<UvConnection*>(connections_)) connection->Close();
   io_threads_.PostOrders();
 }

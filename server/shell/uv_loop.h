@@ -20,6 +20,7 @@
 #include "server/shell/uv_site.h"
 #include "server/shell/uv_sources.h"
 #include "server/shell/uv_stream.h"
+#include "server/shell/uv_turn_lock.h"
 #include "server/text/repeated_lines.h"
 
 namespace cartwheel::server {
@@ -44,7 +45,16 @@ class UvLoop final : public UvStream::Host {
   // leave. False: a name is still being looked up, in a thread that nobody has to wait for.
   bool Run();
 
-  Server& server() { return server_; }
+  // Keeps the I/O threads from reading the server until this loop waits again. Every use of the
+  // server or of a session comes after it; server() and now() call it.
+  void Enter() {
+    if (!has_entered_) TakeTurnLock();
+  }
+  UvTurnLock& turn_lock() { return turn_lock_; }
+  Server& server() {
+    Enter();
+    return server_;
+  }
   uv_loop_t* loop() override { return &loop_; }
   UvIoThreads& io_threads() { return io_threads_; }
   // One reading of the clocks a turn.
@@ -58,6 +68,14 @@ class UvLoop final : public UvStream::Host {
   // Comes between reading a request and running it, for the sake of lone reads. It reads the clocks
   // again. A process that stood still may have been passed over, so it reads its links too.
   void HearPeersFirst(const UvStream* but = nullptr);
+  // Reads the links now, though that is not due yet.
+  void HearPeers(const UvStream* but = nullptr);
+  // A quarter of the time that a write waits for this node.
+  static constexpr int64_t kHearPeersEveryUs = 5'000;
+  // From then on no read may be answered before the links were read again.
+  int64_t must_hear_peers_us() const {
+    return peers_ == nullptr ? INT64_MAX : heard_peers_us_ + kHearPeersEveryUs;
+  }
   std::span<char> read_buffer() override { return read_buffer_; }
   void BeforeInput(const UvStream& stream) override { HearPeersFirst(&stream); }
   void BeforeLongWork() override { now(); }
@@ -73,6 +91,7 @@ class UvLoop final : public UvStream::Host {
 
  private:
   std::expected<void, std::string> ListenAt(int port, std::string_view option);
+  void TakeTurnLock();
   void EndTurn();
   void FlushClients();
   void OnTimer();
@@ -84,6 +103,8 @@ class UvLoop final : public UvStream::Host {
   void CloseHandles();
 
   Server& server_;
+  UvTurnLock turn_lock_;
+  bool has_entered_ = false;
   uv_loop_t loop_{};
   uv_prepare_t prepare_{};
   uv_check_t check_{};

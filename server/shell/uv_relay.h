@@ -11,6 +11,7 @@
 
 namespace cartwheel::server {
 
+class Session;
 class UvIoThread;
 
 class UvRelay final : UvStream::Owner {
@@ -24,8 +25,19 @@ class UvRelay final : UvStream::Owner {
   void Obey(IoOrder::Remind& order);
   void Obey(IoOrder::GiveBack& order);
   void Obey(IoOrder::Close& order);
-  // Reports how far the last Send has come, unless it is known to be complete.
+  // Reports how far the output has come, unless it is known to be complete.
   void ReportProgress();
+
+  // ---- for the thread's UvThreadReader
+
+  std::string_view input() const { return input_; }
+  // Gives the main thread the input, but for its first bytes.
+  void PassOnInput(size_t answered_bytes = 0);
+  // Returns nullptr if input or output is on its way between the socket and the session. Call it
+  // only between two turns of the main thread.
+  Session* SessionInStep() const;
+  // Empties `replies`.
+  void SendOwn(std::string& replies);
 
  private:
   ~UvRelay() = default;
@@ -33,6 +45,8 @@ class UvRelay final : UvStream::Owner {
   template <typename What>
   void Report(What what);
   void FollowAllowance();
+  void WatchOutput();
+  void LeaveReader();
   void OnSecured() override;
   void OnBytes(std::string_view bytes) override;
   void OnSent() override;
@@ -44,6 +58,9 @@ class UvRelay final : UvStream::Owner {
   UvRelayedStream* const partner_;
   UvStream* stream_ = nullptr;  // null once it has ended or was given back
   int64_t allowed_bytes_ = kReadAheadBytes;
+  std::string input_;  // of this turn of the thread
+  uint64_t passed_on_bytes_ = 0;
+  uint64_t sends_ = 0;
   bool is_sending_ = false;
   bool has_input_ended_ = false;
 };

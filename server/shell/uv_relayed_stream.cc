@@ -13,9 +13,9 @@ void UvRelayedStream::Order(What what) {
   if (owner_ != nullptr) thread_.Order(relay_, std::move(what));
 }
 
-UvRelayedStream::UvRelayedStream(UvIoThread& thread, UvStream::Owner& owner,
+UvRelayedStream::UvRelayedStream(UvIoThread& thread, UvStream::Owner& owner, Session& session,
                                  UvStream::Detached socket)
-    : thread_(thread), relay_(new UvRelay(thread, *this)), owner_(&owner) {
+    : thread_(thread), relay_(new UvRelay(thread, *this)), owner_(&owner), session_(session) {
   Order(IoOrder::Adopt{std::move(socket)});
 }
 
@@ -25,6 +25,7 @@ void UvRelayedStream::SetReading(bool wanted) {
 
 void UvRelayedStream::SendFrom(std::string& bytes) {
   constexpr size_t kMostCopiedBytes = 16UL << 10;
+  ++sends_;
   is_sending_ = true;
   unsent_bytes_ = bytes.size();
   Order(IoOrder::Send{bytes.capacity() <= kMostCopiedBytes ? bytes : std::exchange(bytes, {})});
@@ -43,6 +44,11 @@ bool UvRelayedStream::AskBack(TakeBack take_back) {
   return true;
 }
 
+Session* UvRelayedStream::SessionAt(uint64_t input_bytes, uint64_t sends) const {
+  return owner_ != nullptr && delivered_bytes_ == input_bytes && sends_ == sends ? &session_
+                                                                                 : nullptr;
+}
+
 void UvRelayedStream::On(IoReport::Secured& /*report*/) {
   if (owner_ != nullptr) owner_->OnSecured();
 }
@@ -59,6 +65,7 @@ void UvRelayedStream::On(IoReport::EndOfInput& /*report*/) {
 
 void UvRelayedStream::Deliver() {
   if (!is_reading_ || owner_ == nullptr) return;
+  delivered_bytes_ += kept_.size();
   taken_bytes_ += kept_.size();
   if (taken_bytes_ >= kReadAheadBytes / 2) Order(IoOrder::Allow{std::exchange(taken_bytes_, 0)});
   if (!kept_.empty()) owner_->OnBytes(std::exchange(kept_, {}));
@@ -67,6 +74,7 @@ void UvRelayedStream::Deliver() {
 }
 
 void UvRelayedStream::On(IoReport::Sent& report) {
+  if (report.sends != sends_) return;  // another one follows
   unsent_bytes_ = report.unsent_bytes;
   is_sending_ = !report.is_complete;
   if (owner_ != nullptr) owner_->OnSent();

@@ -14,13 +14,15 @@
 
 namespace cartwheel::server {
 
+class Session;
 class UvIoThread;
 
 class UvRelayedStream final : public ClientStream {
  public:
   using TakeBack = std::function<void(UvStream::Detached)>;
 
-  UvRelayedStream(UvIoThread& thread, UvStream::Owner& owner, UvStream::Detached socket);
+  UvRelayedStream(UvIoThread& thread, UvStream::Owner& owner, Session& session,
+                  UvStream::Detached socket);
 
   void SetReading(bool wanted) override;
   void SendFrom(std::string& bytes) override;
@@ -31,6 +33,9 @@ class UvRelayedStream final : public ClientStream {
   // Asks the thread for the socket. If the socket can move, this stream closes and calls
   // `take_back`. Returns whether it has asked.
   bool AskBack(TakeBack take_back);
+
+  // Returns the session if it has got so many bytes and has ordered so many sends, or else nullptr.
+  Session* SessionAt(uint64_t input_bytes, uint64_t sends) const;
 
   void On(IoReport::Secured& report);
   void On(IoReport::Input& report);
@@ -54,7 +59,10 @@ class UvRelayedStream final : public ClientStream {
   UvIoThread& thread_;
   UvRelay* const relay_;
   UvStream::Owner* owner_;  // null once closed
-  TakeBack take_back_;      // set while the answer to GiveBack is awaited
+  Session& session_;        // lives until then
+  uint64_t delivered_bytes_ = 0;
+  uint64_t sends_ = 0;
+  TakeBack take_back_;  // set while the answer to GiveBack is awaited
   std::string kept_;
   size_t taken_bytes_ = 0;  // by the owner, since the last Allow
   size_t unsent_bytes_ = 0;

@@ -31,7 +31,7 @@ bool HotKeys::Sample() {
   return true;
 }
 
-void HotKeys::Note(uint64_t database, std::string_view key) {
+void HotKeys::Note(uint64_t database, std::string_view key, uint64_t weight) {
   constexpr size_t kMostKeys = 512;
   Counts& counts = periods_[static_cast<size_t>(period_) % periods_.size()];
   if (counts.size() >= kMostKeys) {
@@ -45,7 +45,7 @@ void HotKeys::Note(uint64_t database, std::string_view key) {
   if (key.size() > kMostKeyBytes) name += "...";
   // A key that is seen once may have been used once.
   uint64_t& uses = counts[{database, std::move(name)}];
-  uses += uses == 0 ? 1 : weight_;
+  uses += uses == 0 ? 1 : weight;
 }
 
 void HotKeys::Tick(double commands_per_second, int64_t monotonic_us) {

@@ -30,7 +30,10 @@ class HotKeys {
 
   // Is called for each command. Returns whether its keys are to be noted.
   bool IsSampled() { return --until_sample_ == 0 && Sample(); }
-  void Note(uint64_t database, std::string_view key);
+  void Note(uint64_t database, std::string_view key) { Note(database, key, weight_); }
+  // For a caller that takes its own samples: one in gap() commands, which is their `weight`.
+  void Note(uint64_t database, std::string_view key, uint64_t weight);
+  uint64_t gap() const { return gap_; }
   // Is called several times a second.
   void Tick(double commands_per_second, int64_t monotonic_us);
   std::vector<HotKey> Top(size_t count) const;

@@ -21,6 +21,11 @@ struct CommandStatistics {
   uint64_t failed_calls = 0;    // ran and answered an error
   std::unique_ptr<DurationHistogram>
       latency;  // made at the first call; null with latency-tracking no
+
+  DurationHistogram& Latency() {
+    if (latency == nullptr) latency = std::make_unique<DurationHistogram>();
+    return *latency;
+  }
 };
 
 struct Statistics {
@@ -46,7 +51,8 @@ struct Statistics {
   uint64_t total_writes_processed = 0;  // outputs handed to a socket
   uint64_t io_threaded_reads_processed = 0;
   uint64_t io_threaded_writes_processed = 0;
-  uint64_t commits = 0;  // turns that made writes durable
+  uint64_t io_threaded_commands_processed = 0;  // reads that an I/O thread has answered
+  uint64_t commits = 0;                         // turns that made writes durable
   uint64_t commit_failures = 0;
   int64_t commit_microseconds = 0;
   // The writes of keys that this node does not own, which it has passed on since its last flush.

@@ -53,6 +53,7 @@ inline constexpr Command kGenericRows[] = {
      .acl = kAclKeyspace,
      .keys = AllKeys(kKeyRo),
      .parse = ParseExists,
+     .traits = kReadsOnThread,
      .gather = Gather::kSum,
      .group = "generic",
      .since = "1.0.0",

@@ -91,6 +91,8 @@ enum Trait : uint64_t {
   kSearches = 1ULL << 36,  // a kind of kListsKeys that reads an index, which no spanning block can
   // A change of an index that says OK if it has been made already. Redis sends these to replicas.
   kMayRepeat = 1ULL << 37,
+  // An I/O thread may answer it (core/thread_reads.h): it needs nothing but the values of its keys.
+  kReadsOnThread = 1ULL << 38,
 };
 
 }  // namespace cartwheel::server
