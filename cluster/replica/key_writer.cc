@@ -272,6 +272,7 @@ void KeyWriter::Supersede(const Seen* seen) {
     DiscardShown(container, seen);
   } else if (seen == nullptr || IsPlanted(Mutation::kSupersedesUnseen)) {
     DiscardAll(container);
+    record_.has_lost_all_items = had_items;
   } else {
     Discard(container, *seen);
   }

@@ -145,7 +145,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   record.digest = 0;
   record.base.reset();
   record.items_bytes_before = 0;
-  record.is_tombstone = false;
+  record.is_tombstone = record.has_lost_all_items = false;
   record.gone_at = record.fields_due = kNoExpiry;
   if (!stored) {
     record.state = stored.error();
@@ -371,7 +371,8 @@ void RecordStore::Put(const StoredRecord& record, bool is_live) {
       is_bookkeeping) {  // stored even if the disk is full
     engine_->PutRemains(Keyspace::kData, record.store_key, bytes_);
   } else if (record.is_page() || is_hyperloglog ||
-             record.bytes >= (has_string ? kEditedString : kEditedCollection)) {
+             (record.bytes >= (has_string ? kEditedString : kEditedCollection) &&
+              !record.has_lost_all_items)) {
     // PutEdited knows only of unchanged items, so it would log a record of counters whole.
     const bool is_mostly_items =
         record.is_edited() && 2 * record.packed.bytes.size() > bytes_.size();

@@ -85,6 +85,7 @@ struct StoredRecord {
   // the byte ranges that the edit has not changed. The size is 0 if there was no such edit.
   size_t items_bytes_before = 0;
   UnchangedItems unchanged;
+  bool has_lost_all_items = false;  // since it was loaded, so no patch of them would be short
 
   // The slot, partition, database and key are read from `store_key`, which must be valid.
   Slot slot() const { return SlotIn(store_key); }

@@ -46,10 +46,12 @@ void Telemetry::ResetStatistics() {
 void Telemetry::NoteKeys(const Session& session, const Command& command, Args args) {
   if (session.is_own || command.program != Program::kNone) return;
   constexpr size_t kMostKeys = 32;
-  std::vector<size_t> indexes;
-  KeyIndexesOf(command, args, indexes);
-  indexes.resize(std::min(indexes.size(), kMostKeys));
-  for (const size_t index : indexes) hot_keys_.Note(session.database, args[index]);
+  KeyIndexesOf(command, args, key_indexes_);
+  if (key_indexes_.size() > kMostKeys) {
+    key_indexes_.resize(kMostKeys);
+    key_indexes_.shrink_to_fit();
+  }
+  for (const size_t index : key_indexes_) hot_keys_.Note(session.database, args[index]);
 }
 
 void Telemetry::CountRefused(const Command* command, std::string_view error) {

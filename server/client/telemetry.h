@@ -102,6 +102,7 @@ class Telemetry {
   LatencyMonitor latency_monitor_;
   ConflictLog conflicts_;
   HotKeys hot_keys_;
+  std::vector<size_t> key_indexes_;  // scratch, reused
   Rate ops_rate_;
   Rate input_rate_;
   Rate output_rate_;

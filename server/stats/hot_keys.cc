@@ -1,6 +1,7 @@
 #include "server/stats/hot_keys.h"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 
 #include "cluster/base/rendezvous.h"
@@ -35,16 +36,16 @@ void HotKeys::Note(uint64_t database, std::string_view key, uint64_t weight) {
   constexpr size_t kMostKeys = 512;
   Counts& counts = periods_[static_cast<size_t>(period_) % periods_.size()];
   if (counts.size() >= kMostKeys) {
-    std::vector<Counts::iterator> all;
-    for (auto it = counts.begin(); it != counts.end(); ++it) all.push_back(it);
-    std::ranges::nth_element(all, all.begin() + kMostKeys / 2, {},
-                             [](Counts::iterator it) { return it->second; });
-    for (size_t i = 0; i < kMostKeys / 2; ++i) counts.erase(all[i]);
+    auto uses = std::ranges::to<std::vector>(std::views::values(counts));
+    std::ranges::nth_element(uses, uses.begin() + kMostKeys / 2);
+    boost::unordered::erase_if(
+        counts, [median = uses[kMostKeys / 2]](const auto& each) { return each.second <= median; });
   }
-  std::string name(key.substr(0, kMostKeyBytes));
+  std::string name(1, static_cast<char>(database));
+  name += key.substr(0, kMostKeyBytes);
   if (key.size() > kMostKeyBytes) name += "...";
   // A key that is seen once may have been used once.
-  uint64_t& uses = counts[{database, std::move(name)}];
+  uint64_t& uses = counts[std::move(name)];
   uses += uses == 0 ? 1 : weight;
 }
 
@@ -60,7 +61,8 @@ void HotKeys::Tick(double commands_per_second, int64_t monotonic_us) {
 std::vector<HotKey> HotKeys::Top(size_t count) const {
   std::vector<HotKey> all;
   for (const Counts& counts : periods_) {
-    for (const auto& [name, uses] : counts) all.push_back({name.first, name.second, uses});
+    for (const auto& [name, uses] : counts)
+      all.push_back({static_cast<uint8_t>(name[0]), name.substr(1), uses});
   }
   return Hottest(std::move(all), count);
 }

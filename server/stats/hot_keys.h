@@ -1,16 +1,19 @@
 // Estimates which keys the commands of the last minute have named most often.
 //
 // About a thousand commands a second are looked at, so a slow node counts all of them. Memory is
-// bounded: when the table of a period is full, the less used half of its keys is forgotten.
+// bounded: when the table of a period is full, at least the less used half of its keys is
+// forgotten.
 #pragma once
 
 #include <array>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "storage/keyed_hash.h"
 
 namespace cartwheel::server {
 
@@ -39,7 +42,8 @@ class HotKeys {
   std::vector<HotKey> Top(size_t count) const;
 
  private:
-  using Counts = std::map<std::pair<uint64_t, std::string>, uint64_t>;
+  // By a byte for the database, and the key.
+  using Counts = boost::unordered_flat_map<std::string, uint64_t, storage::NameHash>;
 
   bool Sample();
 
