@@ -289,7 +289,7 @@ void RecordStore::Encode(const StoredRecord& record) {
   ActorTable& actors = vnodes_.ActorsOf(record.partition());
   if (!record.packed.empty())
     return EncodeStored(record.store_key, record.container, record.packed, actors, bytes_);
-  const bool may_be_plain = has_new_formats_ || (is_new_ && are_members_exact_);
+  const bool may_be_plain = are_members_exact_ && (has_new_formats_ || is_new_);
   if (may_be_plain && EncodePlain(record.store_key, record.container, actors, bytes_))
     return NoteNewFormat();
   EncodeStored(record.store_key, record.container, actors, bytes_,

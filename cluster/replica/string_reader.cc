@@ -24,18 +24,27 @@ std::span<const std::optional<Value>> StringReader::Read(std::span<const KeyRef>
   return values_;
 }
 
-bool StringReader::AddValue(size_t key, int64_t now_ms) {
+bool StringReader::HasAll(size_t key, const Seen& seen) {
+  return !seen.in_pages && Decode(key) && container_.context.Includes(seen.context);
+}
+
+// Returns false unless memory has a sound record without items, which is then in `container_`.
+bool StringReader::Decode(size_t key) {
   const storage::InMemory& found = found_[key];
-  if (found.state == storage::InMemory::State::kDeleted) {
+  const ActorTable* const actors = records_.vnodes().FindActors(PartitionOfRead(key));
+  return found.is_sound && actors != nullptr && PeekHasNoItems(found.value) &&
+         DecodeSound(found.value, *actors, container_, nullptr);
+}
+
+bool StringReader::AddValue(size_t key, int64_t now_ms) {
+  if (found_[key].state == storage::InMemory::State::kDeleted) {
     values_.emplace_back();
     return true;
   }
-  const ActorTable* const actors = records_.vnodes().FindActors(PartitionOfRead(key));
-  if (!found.is_sound || actors == nullptr || !PeekHasNoItems(found.value) ||
-      !DecodeSound(found.value, *actors, container_, nullptr) || container_.versions.size() > 1)
-    return false;
+  if (!Decode(key) || container_.versions.size() > 1) return false;
   std::optional<Value> value = ShownValue(container_, now_ms, text_);
-  if (value ? !value->is_plain() : !container_.IsDeleted()) return false;
+  if (value ? value->type != Type::kString || !value->is_plain() : !container_.IsDeleted())
+    return false;
   if (value && value->bytes.data() == text_.data()) value->bytes = counts_.emplace_back(text_);
   values_.push_back(value);
   return true;

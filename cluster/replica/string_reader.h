@@ -27,8 +27,11 @@ class StringReader {
   std::span<const std::optional<Value>> Read(std::span<const KeyRef> keys, int64_t now_ms);
   // Returns the partition of a key of the last Read.
   Partition PartitionOfRead(size_t key) const { return PartitionOf(SlotIn(views_[key])); }
+  // Whether the record of a key that Read has returned has all writes of `seen`.
+  bool HasAll(size_t key, const Seen& seen);
 
  private:
+  bool Decode(size_t key);
   bool AddValue(size_t key, int64_t now_ms);
 
   const RecordStore& records_;

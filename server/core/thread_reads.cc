@@ -128,7 +128,7 @@ bool ThreadReads::MayRun(const Session& session, const Command& command, Args ar
 }
 
 // In a cluster this is the case in which Freshness allows a local read, and has nothing to note.
-bool ThreadReads::MayShow(const Pass& pass, size_t key) const {
+bool ThreadReads::MayShow(const Pass& pass, size_t key) {
   if (!parts_.member.has_peers()) return true;
   const cluster::KeyRef& ref = keys_[key];
   const cluster::Partition partition = reader_.PartitionOfRead(key);
@@ -136,11 +136,14 @@ bool ThreadReads::MayShow(const Pass& pass, size_t key) const {
     const auto [tag, is_paused] = tagging.Find(ref);
     if (is_paused || !tag.empty()) return false;
   }
+  if (cluster::SessionContext& known = pass.session.seen; known.MayKnow(ref)) {
+    const cluster::Seen* const seen = known.Find(ref);
+    if (seen != nullptr && !reader_.HasAll(key, *seen)) return false;
+  }
   cluster::Node& node = parts_.member.node();
   return node.leases().IsKnownToAllow(partition, pass.session.levels, pass.now.monotonic_us) &&
          !node.teams().UnreleasedIn(partition) && !parts_.replica.open_keys().Has(ref) &&
-         parts_.replica.block_records().IntentOn(ref) == cluster::IntentState::kNone &&
-         !pass.session.seen.MayKnow(ref);
+         parts_.replica.block_records().IntentOn(ref) == cluster::IntentState::kNone;
 }
 
 void ThreadReads::Count(const OpInput& input, const Command& command, int64_t took_us) {

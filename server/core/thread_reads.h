@@ -43,7 +43,7 @@ class ThreadReads {
 
   // One call of Answer, and how far it has come.
   struct Pass {
-    const Session& session;
+    Session& session;
     const ReadRequests& requests;
     cluster::Time now;
     resp::ReplyWriter reply;
@@ -79,7 +79,7 @@ class ThreadReads {
   void ListKeys(const Pass& pass);
   bool AnswerListed(Pass& pass);
   bool MayRun(const Session& session, const Command& command, Args args) const;
-  bool MayShow(const Pass& pass, size_t key) const;
+  bool MayShow(const Pass& pass, size_t key);
   void Count(const OpInput& input, const Command& command, int64_t took_us);
 
   const Parts& parts_;

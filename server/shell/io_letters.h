@@ -24,7 +24,8 @@ struct IoOrder {
   struct Adopt {
     UvStream::Detached socket;
   };
-  // Only after the report that the last Send is complete.
+  // Bytes follow only after the report that the last Send is complete. An empty Send asks for a
+  // report.
   struct Send {
     std::string bytes;
   };

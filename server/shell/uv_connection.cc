@@ -192,6 +192,8 @@ void UvConnection::ReportProgress() {
 void UvConnection::Finish() {
   if (session_ == nullptr) return;
   session_->ending = std::max(session_->ending, Ending::kAfterOutput);
+  // The thread may just have begun to send replies of its own. Its next report tells.
+  if (std::string nothing; relayed_ != nullptr) relayed_->SendFrom(nothing);
   Flush();
 }
 

@@ -20,7 +20,7 @@ void UvRelay::Obey(IoOrder::Adopt& order) {
 void UvRelay::Obey(IoOrder::Send& order) {
   ++sends_;
   if (stream_ == nullptr) return;
-  stream_->SendFrom(order.bytes);
+  if (!order.bytes.empty()) stream_->SendFrom(order.bytes);
   WatchOutput();
 }
 

@@ -80,11 +80,12 @@ TEST_F(ThreadReadsAlone, AnswersAsTheMainThreadDoes) {
 }
 
 TEST_F(ThreadReadsAlone, EndsBeforeTheFirstKeyThatNeedsMoreThanALook) {
-  for (const char* const line : {"HSET hash f v", "SET expired v PX 1", "SETBIT sparse 80000000 1"})
+  for (const char* const line :
+       {"HSET hash f v", "BF.ADD filter x", "SET expired v PX 1", "SETBIT sparse 80000000 1"})
     Say(line);
   node_.SendArgs("other", {"SET", "long", std::string(ThreadReads::kMostValueBytes, 'x')});
   node_.StandStill(2 * kMillisecond);
-  for (const char* const key : {"hash", "expired", "sparse", "long"}) {
+  for (const char* const key : {"hash", "filter", "expired", "sparse", "long"}) {
     const std::string rest = Request({"MGET", "k", key}) + Request({"GET", "k"});
     std::string input = Request({"GET", "k"}) + rest;
     EXPECT_EQ(thread_.Answer(input), kValue) << key;
@@ -142,6 +143,7 @@ TEST_F(ThreadReadsAlone, AnswersNothingWhileAReadWouldWaitOrBeTold) {
       {"CONFIG SET client-output-buffer-limit 'normal 9999 0 0'",
        "CONFIG SET client-output-buffer-limit 'normal 0 0 0'"},
       {"ACL SETUSER default -get", "ACL SETUSER default +get"}};
+  node_.Send("listener", "PSUBSCRIBE *");
   for (const auto& [on, off] : kOnAndOff) {
     EXPECT_EQ(Say(on), "OK");
     EXPECT_EQ(thread_.Get("k"), "") << on;
@@ -217,10 +219,17 @@ TEST(ThreadReadsInCluster, NoOwnerShowsAnOldValueAfterAWriteOrANewOneBeforeItsRe
       cluster.Advance(100 * kMillisecond);
     }
     ASSERT_EQ(thread.Get("k"), "$3\r\nold\r\n");
+    Session& ahead = cluster.at(node).session("ahead");
+    cluster::Seen elsewhere;
+    elsewhere.context.Append({cluster::ActorId{77}, 1});
+    ahead.seen.Learn({0, "k"}, elsewhere);
+    EXPECT_EQ(thread.Get("k", "ahead"), "") << "its client has seen a write that is not here";
+
     cluster.at(node).Receive("local", "SET k mid\r\n");
     cluster.at(node).EndTurn();
     EXPECT_NE(thread.Get("k"), "$3\r\nmid\r\n");
     cluster.Advance(100 * kMillisecond);
+    cluster.Ask(node, "reader", "GET k");  // a follower asks for the release
     EXPECT_EQ(thread.Get("k"), "$3\r\nmid\r\n");
 
     cluster.CutOff(node);
