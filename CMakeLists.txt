@@ -134,11 +134,11 @@ target_link_libraries(server PUBLIC cluster resp spdlog::spdlog PkgConfig::LIBUV
   PRIVATE ${LZF_LIBRARY} PkgConfig::XXHASH PkgConfig::SSL PkgConfig::CRYPTO ${CJSON_LIBRARY} PkgConfig::LUAJIT
     PkgConfig::CURL PkgConfig::ZSTD PkgConfig::PUGIXML ${RE2_LIBRARY}
     PkgConfig::HIGHWAY PkgConfig::UTF8PROC ${STEMMER_LIBRARY} ${ROARING_LIBRARY})
-# Debian's Boost.Beast uses std::aligned_storage, and clang holds that against the source that includes it.
 # Highway's code for AVX-512 does not compile unoptimized, and the precompiled header fits only one level.
 if(CMAKE_BUILD_TYPE STREQUAL Debug)
   set_source_files_properties(server/search/distances.cc PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
 endif()
+# Debian's Boost.Beast uses std::aligned_storage, and clang holds that against the source that includes it.
 set_source_files_properties(server/watch/http.cc PROPERTIES COMPILE_OPTIONS -Wno-deprecated-declarations)
 
 add_executable(cartwheel-server server/main.cc)

@@ -7,14 +7,8 @@ namespace cartwheel::cluster {
 
 std::span<const std::optional<Value>> StringReader::Read(std::span<const KeyRef> keys,
                                                          int64_t now_ms) {
-  if (store_keys_.size() < keys.size()) store_keys_.resize(keys.size());
-  views_.clear();
-  for (const KeyRef& ref : keys) {
-    std::string& store_key = store_keys_[views_.size()];
-    EncodeStoreKey(ref, store_key);
-    views_.emplace_back(store_key);
-    records_.vnodes().Prefetch(PartitionOf(SlotIn(store_key)));
-  }
+  views_ = store_keys_.Expect(keys);
+  for (size_t key = 0; key < keys.size(); ++key) records_.vnodes().Prefetch(PartitionOfRead(key));
   found_.resize(keys.size());
   records_.engine().Peek(storage::Keyspace::kData, views_, found_);
   values_.clear();

@@ -13,6 +13,7 @@
 #include "cluster/record/container.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/record_store.h"
+#include "cluster/replica/store_keys.h"
 
 namespace cartwheel::cluster {
 
@@ -38,8 +39,8 @@ class StringReader {
   std::vector<std::optional<Value>> values_;
   std::deque<std::string> counts_;  // the values of counters, as text
   // The rest is scratch, reused.
-  std::vector<std::string> store_keys_;
-  std::vector<std::string_view> views_;
+  StoreKeys store_keys_;
+  std::span<const std::string_view> views_;  // into `store_keys_`
   std::vector<storage::InMemory> found_;
   Container container_;
   std::string text_;

@@ -20,7 +20,7 @@ class ReadRequests {
   };
 
   // Takes the complete requests of `input`, which must stay where it is. Takes none and returns
-  // false if there is another one among them: the main thread then answers all in one write.
+  // false if one is no such read: the main thread then answers all in one write.
   bool Parse(std::string_view input, resp::RequestParser& parser);
 
   std::span<const Request> all() const { return requests_; }
