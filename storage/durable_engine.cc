@@ -9,7 +9,6 @@
 #include "storage/check.h"
 #include "storage/durable_engine_class.h"
 #include "storage/durable_snapshot.h"
-#include "storage/layer_cursor.h"
 #include "storage/mutation.h"
 #include "storage/patch.h"
 #include "storage/posix_disk.h"
@@ -199,11 +198,10 @@ std::unique_ptr<Cursor> DurableEngine::NewCursor(Keyspace keyspace) {
   CountBaseRead();
   std::unique_ptr<Cursor> cursor = reader_->NewCursor(keyspace);
   for (const Generation* generation : table_.Unflushed()) {
-    const Layer& layer = generation->layer(keyspace);
-    cursor = std::make_unique<LayerCursor>(layer, std::move(cursor), &layer.gaps());
+    cursor = generation->Over(keyspace, std::move(cursor), &generation->layer(keyspace).gaps());
   }
-  const Layer& active = table_.active().layer(keyspace);
-  return std::make_unique<LayerCursor>(active, std::move(cursor), &active.gaps());
+  const Generation& active = table_.active();
+  return active.Over(keyspace, std::move(cursor), &active.layer(keyspace).gaps());
 }
 
 void DurableEngine::Put(Keyspace keyspace, std::string_view key, std::string_view value) {

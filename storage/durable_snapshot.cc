@@ -3,8 +3,6 @@
 #include <ranges>
 #include <utility>
 
-#include "storage/layer_cursor.h"
-
 namespace cartwheel::storage {
 namespace {
 
@@ -46,6 +44,7 @@ bool DurableSnapshot::Readable() {
 std::optional<std::string_view> DurableSnapshot::Get(Keyspace keyspace, std::string_view key) {
   if (!Readable()) return std::nullopt;
   for (const Generation* generation : generations_ | std::views::reverse) {
+    if (keyspace == Keyspace::kExpiry && generation->expiries.Has(key)) return std::string_view();
     const Layer& layer = generation->layer(keyspace);
     if (const Entry* entry = layer.Find(key); entry != nullptr) {
       if (entry->is_tombstone()) return std::nullopt;
@@ -60,7 +59,7 @@ std::unique_ptr<Cursor> DurableSnapshot::NewCursor(Keyspace keyspace) {
   if (!Readable()) return std::make_unique<EmptyCursor>();
   std::unique_ptr<Cursor> cursor = base_->NewCursor(keyspace);
   for (const Generation* generation : generations_) {
-    cursor = std::make_unique<LayerCursor>(generation->layer(keyspace), std::move(cursor));
+    cursor = generation->Over(keyspace, std::move(cursor), /*gaps=*/nullptr);
   }
   return cursor;
 }

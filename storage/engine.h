@@ -3,7 +3,7 @@
 //
 // Writes gather in one batch; Commit() makes the whole batch durable or drops it whole. Reads
 // through the engine see the uncommitted batch; snapshots see the last commit. One thread uses an
-// engine.
+// engine; only Peek is for others.
 #pragma once
 
 #include <array>
@@ -189,7 +189,8 @@ class Engine : public Reader {
   // name.
   virtual void Put(Keyspace keyspace, std::string_view key, std::string_view value) = 0;
   // As Put, for a key that the caller knows to be absent. If it is deleted before the next flush
-  // or snapshot, the engine need not keep a tombstone.
+  // or snapshot, the engine need not keep a tombstone. An empty entry of kExpiry takes far less
+  // memory if its key is six bytes and the key of a record that has just been written.
   virtual void Insert(Keyspace keyspace, std::string_view key, std::string_view value) {
     Put(keyspace, key, value);
   }

@@ -1,5 +1,7 @@
 #include "storage/flush_plan.h"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
 #include "storage/key_order.h"
@@ -24,6 +26,20 @@ Entries Overlay(const Entries& older, const Entries& newer, const RangeMap& newe
   return merged;
 }
 
+// Leaves out the items whose keys a later generation has written or deleted.
+void AddExpiries(const ExpiryLayer& expiries, std::span<Generation* const> later, FlushPlan& plan) {
+  plan.expiries.reserve(plan.expiries.size() + expiries.size());
+  expiries.ForEach([&](ExpiryLayer::Item item) {
+    const auto changes_it = [&](const Generation* generation) {
+      const Layer& layer = generation->layer(Keyspace::kExpiry);
+      const std::string key = expiries.KeyOf(item);
+      return layer.Find(key) != nullptr || layer.ranges().Covering(key) != nullptr;
+    };
+    if (std::ranges::none_of(later, changes_it))
+      plan.expiries.push_back({item.prefix, &expiries.RecordOf(item)});
+  });
+}
+
 }  // namespace
 
 FlushPlan MakeFlushPlan(const std::vector<Generation*>& generations) {
@@ -39,6 +55,8 @@ FlushPlan MakeFlushPlan(const std::vector<Generation*>& generations) {
       changes.ranges.Merge(layer.ranges());
     }
   }
+  for (size_t i = 0; i < generations.size(); ++i)
+    AddExpiries(generations[i]->expiries, std::span(generations).subspan(i + 1), plan);
   return plan;
 }
 

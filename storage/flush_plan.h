@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <string>
 #include <vector>
 
 #include "storage/engine.h"
@@ -20,6 +21,15 @@ struct FlushPlan {
     std::vector<const Entry*> entries;
   };
   std::array<Changes, kKeyspaceCount> changes;
+  // An entry of Keyspace::kExpiry without a value (expiry_layer.h). These are put after that
+  // keyspace's changes.
+  struct Expiry {
+    uint64_t prefix;
+    const Entry* record;
+
+    std::string key() const { return ExpiryLayer::KeyOf(prefix, *record); }
+  };
+  std::vector<Expiry> expiries;
   LogPosition covered = 0;  // the log position up to which the plan has everything
 };
 

@@ -1,27 +1,13 @@
 #include "storage/flusher.h"
 
-#include <memory>
-#include <sys/mman.h>
-#include <unistd.h>
 #include <utility>
 
 #include "storage/check.h"
+#include "storage/discard_pages.h"
 #include "storage/flush_plan.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::storage {
-namespace {
-
-// The allocator would keep these pages until the thread's next flush: 8 bytes for each key.
-void DiscardPages(std::vector<const Entry*>& entries) {
-  const auto page_bytes = static_cast<size_t>(::getpagesize());
-  void* begin = static_cast<void*>(entries.data());
-  size_t bytes = entries.size() * sizeof(void*);
-  if (std::align(page_bytes, page_bytes, begin, bytes) != nullptr)
-    ::madvise(begin, bytes - bytes % page_bytes, MADV_DONTNEED);
-}
-
-}  // namespace
 
 void Flusher::Start(Job job) {
   Check(!running(), "one flush at a time");
@@ -53,11 +39,12 @@ void Flusher::Run() {
   for (const FlushPlan::Changes& changes : plan.changes) {
     outcome_->entries += changes.entries.size();
   }
-  entries_ = outcome_->entries;
+  entries_ = outcome_->entries += plan.expiries.size();
   if (!IsPlanted(Mutation::kFlushesBeforeLog)) outcome_->flushed = outcome_->job.log_sync.Run();
   if (outcome_->flushed) outcome_->flushed = base_.Flush(plan, outcome_->job.how);
   if (outcome_->flushed) outcome_->removed = RemoveSegments();
   for (FlushPlan::Changes& changes : plan.changes) DiscardPages(changes.entries);
+  DiscardPages(plan.expiries);
   if (stopwatch_us_ != nullptr) outcome_->took_us = stopwatch_us_() - began;
 }
 

@@ -5,16 +5,21 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <utility>
 
 #include "storage/engine.h"
+#include "storage/expiry_layer.h"
 #include "storage/layer.h"
+#include "storage/layer_cursor.h"
 #include "storage/log_format.h"
 
 namespace cartwheel::storage {
 
 struct Generation {
   std::array<Layer, kKeyspaceCount> layers;
-  uint64_t bytes = 0;  // of its entries
+  ExpiryLayer expiries{layer(Keyspace::kData)};  // above the layer of Keyspace::kExpiry
+  uint64_t bytes = 0;                            // of its entries
   uint64_t keys = 0;
   uint64_t changes = 0;       // writes, of one key as often as they happened
   uint64_t data_changes = 0;  // of these, in Keyspace::kData
@@ -31,6 +36,13 @@ struct Generation {
   Layer& layer(Keyspace keyspace) { return layers[static_cast<size_t>(keyspace)]; }
   const Layer& layer(Keyspace keyspace) const { return layers[static_cast<size_t>(keyspace)]; }
   bool empty() const { return changes == 0; }
+
+  // Returns a cursor over the keyspace as this generation leaves it. `gaps` are as for LayerCursor.
+  std::unique_ptr<Cursor> Over(Keyspace keyspace, std::unique_ptr<Cursor> below, Gaps* gaps) const {
+    auto cursor = std::make_unique<LayerCursor>(layer(keyspace), std::move(below), gaps);
+    if (keyspace == Keyspace::kExpiry) return expiries.Over(std::move(cursor));
+    return cursor;
+  }
 };
 
 }  // namespace cartwheel::storage

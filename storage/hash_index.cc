@@ -149,7 +149,11 @@ void HashIndex::Split() {
   Bucket* rest = from.next;
   const Bucket first = from;
   from = {};
+  const bool reads_keys = std::bit_width(low_mask_) < kTagShift;  // see NextHashBit
   const auto deal = [&](const Bucket& line) {
+    for (const Slot slot : line.slots) {
+      if (reads_keys && slot != 0) __builtin_prefetch(EntryOf(slot));
+    }
     for (const Slot slot : line.slots) {
       if (slot != 0) Append(NextHashBit(slot) != 0 ? to : from, slot);
     }

@@ -2,9 +2,19 @@
 
 #include <utility>
 
+#include "storage/discard_pages.h"
+
 namespace cartwheel::storage {
 
 void Layer::Add(std::string_view key, Entry* entry) {
+  constexpr size_t kManyEntries = 1 << 16;
+  if (entries_.size() == entries_.capacity() && entries_.size() >= kManyEntries) [[unlikely]] {
+    std::vector<Entry*> grown;
+    grown.reserve(2 * entries_.size());
+    grown.append_range(entries_);
+    DiscardPages(entries_);
+    entries_ = std::move(grown);
+  }
   entry->ordinal = static_cast<uint32_t>(entries_.size());
   entries_.push_back(entry);
   runs_.Add(key, entry->ordinal, entries_);
@@ -25,28 +35,21 @@ void Layer::Truncate(size_t size) {
 }
 
 void Layer::RemoveNeedless(std::span<Entry* const> tombstones,
-                           const std::function<void(Entry*)>& drop) {
-  bool is_any_in_run = false;
-  for (Entry* const tombstone : tombstones) {
-    const uint32_t ordinal = tombstone->ordinal;
-    if (!runs_.IsInTail(ordinal)) {
-      runs_.NoteNeedless(ordinal);
-      is_any_in_run = true;
-      continue;
-    }
-    runs_.RemoveFromTail(ordinal);
-    entries_.back()->ordinal = ordinal;
-    entries_[ordinal] = entries_.back();
-    entries_.pop_back();
-    drop(tombstone);
-  }
-  if (!is_any_in_run) return;
+                           const std::function<bool(Entry*)>& take) {
   // The key may have been written again since it was noted, or have been noted twice.
   const auto leave = [&](uint32_t ordinal) {
     Entry*& entry = entries_[ordinal];
-    if (entry != nullptr && entry->is_tombstone()) drop(std::exchange(entry, nullptr));
+    if (entry != nullptr && entry->is_tombstone() && take(entry)) entry = nullptr;
   };
-  runs_.RemoveNeedless(leave, entries_);
+  bool is_any_in_run = false;
+  for (const Entry* const tombstone : tombstones) {
+    const uint32_t ordinal = tombstone->ordinal;
+    const bool is_in_tail = runs_.IsInTail(ordinal);
+    is_in_tail ? leave(ordinal) : runs_.NoteNeedless(ordinal);
+    is_any_in_run |= !is_in_tail;
+  }
+  for (; runs_.has_tail() && entries_.back() == nullptr; entries_.pop_back()) runs_.RemoveLast();
+  if (is_any_in_run) runs_.RemoveNeedless(leave, entries_);
 }
 
 const Entry* Layer::Find(std::string_view key) const {

@@ -49,9 +49,10 @@ class Layer {
     gaps_.Clear();
   }
 
-  // Takes out tombstones that hide nothing, and calls `drop` with each one that has left. Some
-  // leave only in a later call. No change may be taken back across it.
-  void RemoveNeedless(std::span<Entry* const> tombstones, const std::function<void(Entry*)>& drop);
+  // Takes out tombstones that hide nothing, some only in a later call. `take` gets each one, and
+  // returns false if it has to stay. No entry gets another ordinal, and no change may be taken back
+  // across the call.
+  void RemoveNeedless(std::span<Entry* const> tombstones, const std::function<bool(Entry*)>& take);
 
   // No more changes: from here on any thread may read.
   void Seal() { runs_.SortTail(entries_); }

@@ -150,6 +150,23 @@ int ApplyChanges(LmdbTransaction& transaction, Packing& packing, size_t keyspace
   return 0;
 }
 
+int ApplyExpiries(LmdbTransaction& transaction, Packing& packing, const FlushPlan& plan,
+                  std::atomic<uint64_t>* done) {
+  constexpr size_t kAhead = 8;
+  for (size_t i = 0; i < plan.expiries.size(); ++i) {
+    if (i + kAhead < plan.expiries.size()) __builtin_prefetch(plan.expiries[i + kAhead].record);
+    const std::string key = plan.expiries[i].key();
+    if (const int code = transaction.MakeReady(key.size()); code != 0) return code;
+    MDB_val at = ToVal(key);
+    MDB_val none = ToVal("");
+    if (const int code = mdb_cursor_put(transaction.cursor(), &at, &none, 0); code != 0)
+      return code;
+    packing.CountEntry();
+    if (done != nullptr) done->fetch_add(1, std::memory_order_relaxed);
+  }
+  return 0;
+}
+
 // Deletions alone: on a full disk their pages are what the rest goes to.
 int ApplyDeletions(LmdbTransaction& transaction, const FlushPlan& plan) {
   for (size_t i = 0; i < kKeyspaceCount; ++i) {
@@ -175,6 +192,8 @@ int ApplyPlan(const LmdbStore& store, const FlushPlan& plan, uint64_t transactio
     if (const int code = ApplyChanges(transaction, packing, i, plan.changes[i], done); code != 0) {
       return code;
     }
+    if (static_cast<Keyspace>(i) != Keyspace::kExpiry) continue;
+    if (const int code = ApplyExpiries(transaction, packing, plan, done); code != 0) return code;
   }
   if (const int code = transaction.MakeReady(0); code != 0) return code;
   if (const int code = store.PutCovered(transaction.txn(), plan.covered); code != 0) return code;

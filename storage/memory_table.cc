@@ -1,6 +1,7 @@
 #include "storage/memory_table.h"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <utility>
 
@@ -53,6 +54,9 @@ inline MemoryTable::Located MemoryTable::Locate(Keyspace keyspace, std::string_v
   if (last.entry == nullptr || !last.entry->HasKey(key)) {
     last.hash = HashIndex::HashOf(key);
     last.entry = index(keyspace).Find(key, last.hash);
+    // A write will change the entry's place, and a store that misses the cache holds up all others.
+    if (!writes_.empty() && last.entry != nullptr && IsActive(*last.entry))
+      __builtin_prefetch(&active_->layer(keyspace).entries()[last.entry->ordinal], 1);
   }
   return last;
 }
@@ -66,6 +70,8 @@ inline MemoryTable::State MemoryTable::StateOf(Keyspace keyspace, std::string_vi
         entry->is_tombstone() || (!ranges.empty() && ranges.Hides(key, entry->sequence()));
     return is_gone ? State::kDeleted : State::kValue;
   }
+  if (keyspace == Keyspace::kExpiry && HasItem(key)) [[unlikely]]
+    return State::kValue;
   // A deletion that the base store does not know of yet.
   if (!ranges.empty() && ranges.Hides(key, flushed_until_)) return State::kDeleted;
   return holds_all_ && keyspace == Keyspace::kData ? State::kDeleted : State::kUnknown;
@@ -74,7 +80,7 @@ inline MemoryTable::State MemoryTable::StateOf(Keyspace keyspace, std::string_vi
 MemoryTable::Found MemoryTable::Find(Keyspace keyspace, std::string_view key) {
   Entry* const entry = Locate(keyspace, key).entry;
   const State state = StateOf(keyspace, key, entry);
-  if (state != State::kValue) return {state, {}};
+  if (state != State::kValue || entry == nullptr) return {state, {}};
   // Written only when it changes, to leave the cache line clean.
   if (!entry->referenced()) entry->set_referenced();
   const std::string_view value = entry->value();
@@ -96,8 +102,9 @@ void MemoryTable::Peek(Keyspace keyspace, std::span<const std::string_view> keys
       const std::string_view key = keys[first + i];
       const Entry* const entry = entries.Find(key, hashes[i]);
       const State state = StateOf(keyspace, key, entry);
-      found[first + i] = state == State::kValue ? Found{state, entry->value(), entry->NotePeek()}
-                                                : Found{state, {}};
+      found[first + i] = state == State::kValue && entry != nullptr
+                             ? Found{state, entry->value(), entry->NotePeek()}
+                             : Found{state, {}};
     }
   }
 }
@@ -134,9 +141,16 @@ void MemoryTable::Cache(Keyspace keyspace, std::string_view key, std::string_vie
 
 std::string_view MemoryTable::Put(Keyspace keyspace, std::string_view key, std::string_view value,
                                   bool is_absent) {
+  if (keyspace == Keyspace::kExpiry && is_absent && value.empty() && AddItem(key)) return {};
+  RemoveItem(keyspace, key);
   Entry* const entry = Add(keyspace, key, value, is_absent);
   entry->set_sound();
   return entry->value();
+}
+
+void MemoryTable::Restore(Keyspace keyspace, std::string_view key, std::string_view value) {
+  RemoveItem(keyspace, key);
+  Add(keyspace, key, value);
 }
 
 std::optional<std::string_view> MemoryTable::ReplacedSinceSeal() {
@@ -204,8 +218,89 @@ void MemoryTable::CountChange(Keyspace keyspace, int64_t changes) {
 }
 
 void MemoryTable::Delete(Keyspace keyspace, std::string_view key) {
-  Add(keyspace, key, std::nullopt);
+  if (!RemoveItem(keyspace, key)) Add(keyspace, key, std::nullopt);
 }
+
+// ---- the items of expiry layers
+
+// For a key that the index does not know.
+bool MemoryTable::HasItem(std::string_view key) const {
+  if (active_->expiries.Has(key)) return true;
+  for (const auto& generation : sealed_ | std::views::reverse) {
+    if (!generation->flushed && generation->expiries.Has(key))
+      return !hidden_[static_cast<size_t>(Keyspace::kExpiry)].Hides(key, generation->last_sequence);
+  }
+  return false;
+}
+
+// Returns the item that would stand for the key in the active generation, or nullopt if none can.
+std::optional<ExpiryLayer::Item> MemoryTable::ItemOf(std::string_view key) {
+  const std::string_view record_key = ExpiryLayer::RecordKeyIn(key);
+  const Entry* const record =
+      record_key.empty() ? nullptr : Locate(Keyspace::kData, record_key).entry;
+  if (record == nullptr || !IsActive(*record)) return std::nullopt;
+  return ExpiryLayer::Item{SortedRuns::PrefixOf(key), record->ordinal};
+}
+
+// Returns false if the key needs an Entry.
+bool MemoryTable::AddItem(std::string_view key) {
+  const auto item = ItemOf(key);
+  if (!item || active_->expiries.Names(item->ordinal) ||
+      (index(Keyspace::kExpiry).size() > 0 && Locate(Keyspace::kExpiry, key).entry != nullptr))
+    return false;
+  active_->expiries.Add(*item);
+  NoteItemChange({*item, /*is_added=*/true});
+  return true;
+}
+
+// Returns whether the active generation had an item of the key. Such an item has hidden nothing.
+inline bool MemoryTable::RemoveItem(Keyspace keyspace, std::string_view key) {
+  if (keyspace != Keyspace::kExpiry || active_->expiries.empty()) return false;
+  const auto item = ItemOf(key);
+  if (!item || !active_->expiries.Remove(*item)) return false;
+  NoteItemChange({*item, /*is_added=*/false});
+  return true;
+}
+
+void MemoryTable::NoteItemChange(ItemChange change) {
+  BeginTurn();
+  item_changes_.push_back(change);
+  CountItem(change.is_added);
+  CountChange(Keyspace::kExpiry, 1);
+}
+
+// As a key, an item counts kLayerBytesPerKey in bytes(), which is about what it takes.
+void MemoryTable::CountItem(bool is_added) {
+  is_added ? ++active_->keys : --active_->keys;
+}
+
+// It comes before the writes are taken back, since the items name their entries.
+void MemoryTable::TakeBackItems() {
+  for (const auto& [item, is_added] : item_changes_ | std::views::reverse) {
+    is_added ? void(active_->expiries.Remove(item)) : active_->expiries.Add(item);
+    CountItem(!is_added);
+    CountChange(Keyspace::kExpiry, -1);
+  }
+  item_changes_.clear();
+}
+
+// Turns the open turn's changes of items into writes of entries, which Seal can carry over.
+void MemoryTable::WriteItemsAsEntries() {
+  if (item_changes_.empty()) return;
+  std::map<std::string, bool> is_there;
+  for (const auto& [item, is_added] : item_changes_)
+    is_there[active_->expiries.KeyOf(item)] = is_added;
+  TakeBackItems();
+  // An item that was removed lies below these writes again.
+  for (Write& write : writes_) write.is_absent &= write.keyspace != Keyspace::kExpiry;
+  for (const auto& [key, has_value] : is_there) {
+    const Entry* const entry = Locate(Keyspace::kExpiry, key).entry;
+    if (entry != nullptr && entry->is_of_open_turn()) continue;
+    Add(Keyspace::kExpiry, key, has_value ? std::optional(std::string_view()) : std::nullopt);
+  }
+}
+
+// ---- entries
 
 Entry* MemoryTable::Add(Keyspace keyspace, std::string_view key,
                         std::optional<std::string_view> value, bool is_absent) {
@@ -295,6 +390,9 @@ void MemoryTable::DeleteRange(Keyspace keyspace, std::string_view begin, std::st
   layer.DeleteRange(begin, end, sequence_);
   hidden(keyspace).Assign(begin, end, sequence_);
   ++active_->changes;
+  if (keyspace != Keyspace::kExpiry) return;
+  for (const ExpiryLayer::Item item : active_->expiries.RemoveRange(begin, end))
+    NoteItemChange({item, /*is_added=*/false});
 }
 
 void MemoryTable::BeginTurn() {
@@ -313,6 +411,9 @@ void MemoryTable::EndTurn() {
   writes_.clear();
   deletions_.clear();
   spliced_.clear();
+  constexpr size_t kKeptItemChanges = 16'384;
+  item_changes_.clear();
+  if (item_changes_.capacity() > kKeptItemChanges) item_changes_.shrink_to_fit();
   for (auto& before : ranges_before_) before.reset();
 }
 
@@ -344,16 +445,19 @@ void MemoryTable::Accept() {
 void MemoryTable::RemoveNeedless(Keyspace keyspace) {
   std::vector<Entry*>& tombstones = needless_[static_cast<size_t>(keyspace)];
   active_->layer(keyspace).RemoveNeedless(tombstones, [this, keyspace](Entry* tombstone) {
+    if (keyspace == Keyspace::kData && active_->expiries.Names(tombstone->ordinal)) return false;
     index(keyspace).Remove(tombstone, HashIndex::HashOf(tombstone->key()));
     active_->bytes -= tombstone->memory();
     --active_->keys;
     Free(tombstone);
+    return true;
   });
   tombstones.clear();
   last_located_ = {};
 }
 
 void MemoryTable::Undo() {
+  TakeBackItems();
   TakeBackSplices();
   TakeBackTurn();
   for (const Write& write : writes_) Free(write.entry);
@@ -364,6 +468,7 @@ void MemoryTable::Undo() {
 }
 
 void MemoryTable::Seal(LogPosition end) {
+  WriteItemsAsEntries();
   CopySplicedEntries();
   TakeBackTurn();
 

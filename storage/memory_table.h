@@ -11,6 +11,10 @@
 //
 // A key that comes and goes within the active generation, such as a lock, needs no tombstone if it
 // is known to have been absent before. Layer::RemoveNeedless drops these.
+//
+// A new entry of Keyspace::kExpiry is only an item of the generation's ExpiryLayer, if its record
+// is in that generation and the index does not know its key. So whatever the index has of a key is
+// newer than the key's items.
 #pragma once
 
 #include <array>
@@ -64,9 +68,7 @@ class MemoryTable {
   std::string_view Put(Keyspace keyspace, std::string_view key, std::string_view value,
                        bool is_absent = false);
   // The same for a value that comes from the disk, and so is not known to be sound.
-  void Restore(Keyspace keyspace, std::string_view key, std::string_view value) {
-    Add(keyspace, key, value);
-  }
+  void Restore(Keyspace keyspace, std::string_view key, std::string_view value);
   // Returns the value that the last Put replaced, if it was written since the last Seal.
   std::optional<std::string_view> ReplacedSinceSeal();
   // Returns the key's value, if it was written since the last Seal.
@@ -75,7 +77,9 @@ class MemoryTable {
   void Splice(Keyspace keyspace, std::string_view key, const Splicing& splicing);
   void Delete(Keyspace keyspace, std::string_view key);
   void DeleteRange(Keyspace keyspace, std::string_view begin, std::string_view end);
-  bool turn_open() const { return !writes_.empty() || !deletions_.empty() || !spliced_.empty(); }
+  bool turn_open() const {
+    return !writes_.empty() || !deletions_.empty() || !spliced_.empty() || !item_changes_.empty();
+  }
   // Ends the turn: its writes stand, or never happened.
   void Accept();
   void Undo();
@@ -131,6 +135,11 @@ class MemoryTable {
     Keyspace keyspace;
     std::string inverse;  // an encoded Splicing
   };
+  // A change of the open turn in the active ExpiryLayer.
+  struct ItemChange {
+    ExpiryLayer::Item item;
+    bool is_added;
+  };
   struct RangeDeletion {
     Keyspace keyspace;
     uint64_t sequence;
@@ -158,6 +167,14 @@ class MemoryTable {
   void RemoveNeedless(Keyspace keyspace);
   void TakeBackSplices();
   void CopySplicedEntries();
+  bool HasItem(std::string_view key) const;
+  std::optional<ExpiryLayer::Item> ItemOf(std::string_view key);
+  bool AddItem(std::string_view key);
+  bool RemoveItem(Keyspace keyspace, std::string_view key);
+  void NoteItemChange(ItemChange change);
+  void CountItem(bool is_added);
+  void TakeBackItems();
+  void WriteItemsAsEntries();
   bool IsHidden(Keyspace keyspace, const Entry& entry);
   void CountChange(Keyspace keyspace, int64_t changes);
   void Free(Entry* entry);
@@ -185,6 +202,7 @@ class MemoryTable {
   std::array<Located, kKeyspaceCount> last_located_{};
   std::vector<RangeDeletion> deletions_;
   std::vector<Spliced> spliced_;
+  std::vector<ItemChange> item_changes_;
   std::array<std::optional<RangesBefore>, kKeyspaceCount> ranges_before_;
   std::array<size_t, kKeyspaceCount> places_before_{};  // entries of the active layers
 

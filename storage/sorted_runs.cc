@@ -1,6 +1,8 @@
 #include "storage/sorted_runs.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 #include <iterator>
 #include <ranges>
 #include <span>
@@ -13,9 +15,10 @@ namespace cartwheel::storage {
 
 uint64_t SortedRuns::PrefixOf(std::string_view key) {
   uint64_t prefix = 0;
-  const size_t size = std::min(key.size(), sizeof(prefix));
-  for (size_t i = 0; i < size; ++i) prefix = prefix << 8 | static_cast<uint8_t>(key[i]);
-  return size == 0 ? 0 : prefix << 8 * (sizeof(prefix) - size);
+  char* const bytes = reinterpret_cast<char*>(&prefix);
+  key.size() >= sizeof prefix ? void(std::memcpy(bytes, key.data(), sizeof prefix))
+                              : void(key.copy(bytes, key.size()));
+  return std::endian::native == std::endian::big ? prefix : std::byteswap(prefix);
 }
 
 bool SortedRuns::Less(const Item& a, const Item& b, const Entries& entries) {
@@ -46,12 +49,6 @@ void SortedRuns::DropEmptyRuns() {
   std::erase_if(runs_, [](const Run& run) { return run.words.empty(); });
 }
 
-void SortedRuns::RemoveFromTail(uint32_t ordinal) {
-  Check(IsInTail(ordinal) && ordinal <= tail_.back().ordinal, "the item is in the tail");
-  tail_[ordinal - tail_[0].ordinal].prefix = tail_.back().prefix;
-  tail_.pop_back();
-}
-
 void SortedRuns::NoteNeedless(uint32_t ordinal) {
   const auto behind = std::ranges::upper_bound(runs_, ordinal, {}, &Run::first);
   Check(behind != runs_.begin() && !IsInTail(ordinal), "the item is in a run");
@@ -73,9 +70,10 @@ void SortedRuns::RemoveNeedless(const std::function<void(uint32_t)>& leave,
 }
 
 void SortedRuns::SortTail(const Entries& entries) {
+  std::erase_if(tail_, [&](const Item& item) { return entries[item.ordinal] == nullptr; });
   if (tail_.empty()) return;
   Run run{.first = tail_[0].ordinal};
-  const size_t end = run.first + tail_.size();
+  const size_t end = size_t{tail_.back().ordinal} + 1;
   // The keys of a journal come in order, and are dear to compare: they share their prefix.
   const auto less = [&](const Item& a, const Item& b) { return Less(a, b, entries); };
   if (!std::ranges::is_sorted(tail_, less)) std::ranges::sort(tail_, less);

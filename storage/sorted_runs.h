@@ -39,7 +39,7 @@ class SortedRuns {
     Item front() const { return ItemOf(words.front(), first); }
     void pop_front() { words = words.subspan(1); }
   };
-  // By ordinal. Those that items name are there.
+  // By ordinal. Those that the items of runs name are there.
   using Entries = std::vector<Entry*>;
 
   static constexpr size_t kTailItems = 1024;
@@ -60,8 +60,9 @@ class SortedRuns {
   // ---- taking out single items
 
   bool IsInTail(uint32_t ordinal) const { return !tail_.empty() && ordinal >= tail_[0].ordinal; }
-  // Takes an item out of the tail, whose last item gets that ordinal.
-  void RemoveFromTail(uint32_t ordinal);
+  bool has_tail() const { return !tail_.empty(); }
+  // Takes the last item out of the tail. Others leave it in SortTail, if their entries are nullptr.
+  void RemoveLast() { tail_.pop_back(); }
   // An item leaves its run only together with many others, since each later item has to move.
   void NoteNeedless(uint32_t ordinal);
   // Calls `leave` with each ordinal that was noted in a run with many of them. The items whose

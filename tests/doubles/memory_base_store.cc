@@ -1,6 +1,8 @@
 #include "tests/doubles/memory_base_store.h"
 
+#include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 namespace cartwheel::storage {
@@ -159,6 +161,9 @@ Result<void> MemoryBaseStore::Flush(const FlushPlan& plan, const HowToFlush& how
   auto state = std::make_shared<State>(*contents_.Get());
   uint64_t limit = fault ? fault->applied : ~uint64_t{0};
   for (size_t i = 0; i < kKeyspaceCount; ++i) Apply(plan.changes[i], state->keyspaces[i], limit);
+  for (const FlushPlan::Expiry& expiry :
+       plan.expiries | std::views::take(std::min<uint64_t>(limit, plan.expiries.size())))
+    state->keyspaces[static_cast<size_t>(Keyspace::kExpiry)].insert_or_assign(expiry.key(), "");
   if (!fault) state->covered = plan.covered;
   contents_.Set(std::move(state));
   if (fault) return std::unexpected(Error{fault->kind, "base store: told to fail"});

@@ -110,6 +110,7 @@ class Twins {
   void Step() {
     if (random_.Below(8) == 0) ground_->Disturb(random_);
     const uint64_t dice = random_.Below(100);
+    if (dice < 20) return ChangeExpiry();
     if (dice < 45) return Put();
     if (dice < 60) return Delete();
     if (dice < 66) return DeleteRange();
@@ -162,6 +163,39 @@ class Twins {
     durable().Delete(keyspace, key);
     if (kIsCanary && ++deletions_ % 20 == 0) return;
     memory_->Delete(keyspace, key);
+  }
+
+  // A few short keys of records, and the keys of their entries in kExpiry (expiry_layer.h).
+  std::string RandomRecordKey() { return std::string("recor") + "abcd"[random_.Below(4)]; }
+  std::string RandomExpiryKey(const std::string& record_key) {
+    return std::string("\0\0\0\0\0", 5) + "123"[random_.Below(3)] + record_key;
+  }
+
+  void ChangeExpiry() {
+    const std::string record_key = RandomRecordKey();
+    const std::string key = RandomExpiryKey(record_key);
+    const std::string end = RandomExpiryKey(RandomRecordKey());
+    const uint64_t of_record = random_.Below(4);
+    const uint64_t of_entry = random_.Below(12);
+    in_mid_turn_ |= of_record < 3;
+    for (Engine* const engine : {memory_.get(), &durable()}) {
+      if (of_record < 2) {
+        engine->Get(Keyspace::kData, record_key) ? engine->Put(Keyspace::kData, record_key, "new")
+                                                 : engine->Insert(Keyspace::kData, record_key, "");
+      } else if (of_record == 2) {
+        engine->Delete(Keyspace::kData, record_key);
+      }
+      if (of_entry == 0) {
+        engine->DeleteRange(Keyspace::kExpiry, key, end);
+      } else if (of_entry == 1) {
+        engine->Put(Keyspace::kExpiry, key, "a value");
+      } else if (of_entry == 2 || engine->Get(Keyspace::kExpiry, key)) {
+        engine->Delete(Keyspace::kExpiry, key);
+      } else {
+        engine->Insert(Keyspace::kExpiry, key, "");
+      }
+    }
+    Compare(*memory_, durable());
   }
 
   void DeleteRange() {
@@ -223,7 +257,9 @@ class Twins {
     const Keyspace keyspace = RandomKeyspace();
     const std::string& key = RandomKey();
     ASSERT_EQ(memory.Get(keyspace, key), durable.Get(keyspace, key)) << "key of " << key.size();
-    CompareScans(memory, durable, RandomKey());
+    const std::string of_expiry = RandomExpiryKey(RandomRecordKey());
+    ASSERT_EQ(memory.Get(Keyspace::kExpiry, of_expiry), durable.Get(Keyspace::kExpiry, of_expiry));
+    CompareScans(memory, durable, random_.Below(4) == 0 ? of_expiry : RandomKey());
   }
 
   void CompareSnapshots() {
