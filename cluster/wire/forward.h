@@ -65,7 +65,7 @@ struct LinePlace {
 // spends in the sender's queue, in the network, and in the socket of a paused receiver.
 struct Forward {
   // The number of this command, which grows within one run of the gateway's process. A message that
-  // repeats a number asks for the result of the same command again.
+  // repeats a number is dropped.
   uint64_t sequence = 0;
   Database database = 0;
   uint8_t resp = 2;  // the protocol in which the client is to be answered: 2 or 3

@@ -52,7 +52,7 @@ void ForwardedCalls::Admit(cluster::NodeId from, const cluster::Forward& message
                            cluster::Time now) {
   if (message.follows) return KeepFrame(message, behind_writes_[from]);
   if (message.place.line == 0) return Begin(from, message, {}, now);
-  if (remembered_[from].Has(message.sequence)) return void(IsNew(from, message.sequence));
+  if (begun_[from].Has(message.sequence)) return;
   const ForwardedLines::Turn turn = lines_.Add(from, message, now.monotonic_us);
   if (turn.start != ForwardedLines::Start::kWaits) Begin(from, message, turn, now);
 }
@@ -118,7 +118,7 @@ void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message
   ForPeer peer{from, message.sequence, now.monotonic_us, 0,
                command != nullptr && command->HasTrait(kLongReply)};
   if (turn.start == ForwardedLines::Start::kRefused) {
-    if (IsNew(from, message.sequence)) results_.push_back({peer, ErrorReply(kOvertakes)});
+    if (begun_[from].Begin(message.sequence)) results_.push_back({peer, ErrorReply(kOvertakes)});
     return;
   }
   if (command == nullptr || !Validate(message.levels) || message.database >= cluster::kMaxDatabases)
@@ -139,13 +139,13 @@ void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message
   options.request = request_;
   if (message.within_us != 0) options.until_us = UntilOf(message, now);
   std::optional<Run> run = AnswerAtOnce(peer, *command, message, options, now);
-  if (!run && !IsNew(from, message.sequence)) return;
+  if (!run && !begun_[from].Begin(message.sequence)) return;
   if (!run)
     run = router_.BeginAt(cluster_.self, peer, *command, args, options, now, &message.session);
   if (peer.line != 0) run ? lines_.NoteRun(peer, *run) : lines_.NoteWaits(peer);
 }
 
-// A local read needs no call. Nor is its reply remembered, since it may as well run twice.
+// A local read needs no call. Nor does it count as begun, since it may as well run twice.
 std::optional<Run> ForwardedCalls::AnswerAtOnce(const Origin& origin, const Command& command,
                                                 const cluster::Forward& message,
                                                 const CallOptions& options, cluster::Time now) {
@@ -169,15 +169,6 @@ std::optional<Run> ForwardedCalls::AnswerAtOnce(const Origin& origin, const Comm
   return run;
 }
 
-// If the command has run before, this function sends its reply again.
-bool ForwardedCalls::IsNew(cluster::NodeId from, uint64_t sequence) {
-  RememberedReplies& remembered = remembered_[from];
-  if (remembered.Begin(sequence)) return true;
-  if (const auto* const answer = remembered.Find(sequence))
-    node_.peers().Send(from, MessageOf(sequence, answer->reply, answer->writes, /*seen=*/nullptr));
-  return false;
-}
-
 void ForwardedCalls::OnPing(cluster::NodeId gateway, cluster::Time now) {
   if (behind_link_.contains(gateway) ||
       coordinator_.HasCallOf(gateway, now.monotonic_us - cluster_.rpc_timeout_us))
@@ -197,31 +188,22 @@ void ForwardedCalls::Answer(CallResult& result) {
     result.writes.assign(ranges.begin(), ranges.end());
   }
   Send(result);
-  remembered_[peer.gateway].Finish(peer.sequence, std::move(reply), std::move(result.writes));
 }
 
 void ForwardedCalls::Send(CallResult& result) {
   const auto& peer = std::get<ForPeer>(result.origin);
   const Reply& reply = result.reply;
-  const cluster::ForwardReply& message =
-      MessageOf(peer.sequence, reply, result.writes, result.seen.get());
-  reply.uncommitted ? node_.peers().Send(peer.gateway, message)
-                    : node_.peers().SendAnyway(peer.gateway, message);
-}
-
-const cluster::ForwardReply& ForwardedCalls::MessageOf(uint64_t sequence, const Reply& reply,
-                                                       const WriteRanges& writes,
-                                                       const cluster::SeenOfKeys* seen) {
-  message_.sequence = sequence;
+  message_.sequence = peer.sequence;
   message_.reply = reply.bytes;
-  message_.writes.assign(writes.begin(), writes.end());
-  if (seen != nullptr) {
-    message_.seen = *seen;
+  message_.writes.assign(result.writes.begin(), result.writes.end());
+  if (result.seen != nullptr) {
+    message_.seen = *result.seen;
   } else if (!message_.seen.empty()) {
     message_.seen = {};
   }
   message_.summary = reply.summary;
-  return message_;
+  reply.uncommitted ? node_.peers().Send(peer.gateway, message_)
+                    : node_.peers().SendAnyway(peer.gateway, message_);
 }
 
 }  // namespace cartwheel::server

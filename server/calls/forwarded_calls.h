@@ -9,11 +9,11 @@
 #include <map>
 #include <string>
 
+#include "server/calls/begun_calls.h"
 #include "server/calls/coordinator.h"
 #include "server/calls/forwarded_lines.h"
 #include "server/calls/long_arguments.h"
 #include "server/calls/long_replies.h"
-#include "server/calls/remembered_replies.h"
 #include "server/calls/router.h"
 #include "server/peers/node_driver.h"
 
@@ -58,11 +58,7 @@ class ForwardedCalls {
   std::optional<Run> AnswerAtOnce(const Origin& origin, const Command& command,
                                   const cluster::Forward& message, const CallOptions& options,
                                   cluster::Time now);
-  bool IsNew(cluster::NodeId from, uint64_t sequence);
   void Send(CallResult& result);
-  const cluster::ForwardReply& MessageOf(uint64_t sequence, const Reply& reply,
-                                         const WriteRanges& writes,
-                                         const cluster::SeenOfKeys* seen);
 
   const ClusterOptions& cluster_;
   cluster::Node& node_;
@@ -76,7 +72,7 @@ class ForwardedCalls {
   Frames behind_link_;    // the commands that wait for their link
   Frames behind_writes_;  // those of release 0.4 that wait for all earlier writes of their gateway
   int64_t look_us_ = 0;
-  std::map<cluster::NodeId, RememberedReplies> remembered_;
+  std::map<cluster::NodeId, BegunCalls> begun_;
   CallResult read_;                // scratch, reused
   cluster::ForwardReply message_;  // scratch, reused
 };
