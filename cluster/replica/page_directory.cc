@@ -16,7 +16,7 @@ namespace {
 
 using DirectoryEntry = PageDirectory::Entry;
 
-constexpr size_t kPagesInChunk = 32;
+constexpr size_t kPagesInChunk = PageDirectory::kPagesInChunk;
 constexpr size_t kMostStoredEntry = kMostRangeBytes + 2 * sizeof(uint32_t);
 // A search in a chunk first looks at the last entry of each run of so many.
 constexpr size_t kEntriesInRun = 4;
@@ -73,22 +73,31 @@ std::optional<std::vector<DirectoryEntry>> DecodeChunk(std::string_view key, std
   return entries;
 }
 
-// Returns the first entry that ends at or after `place`. It counts the earlier runs and entries
-// instead of searching, because counting has no branch that the processor could mispredict.
-template <typename Entries>
-auto EntryFrom(Entries& entries, ItemPlace place) {
-  const auto is_before = [&](size_t i) { return entries[i].range.last.coarse < place.coarse; };
-  size_t run = 0;
-  for (size_t i = kEntriesInRun - 1; i < entries.size(); i += kEntriesInRun)
-    run += is_before(i) ? kEntriesInRun : 0;
-  size_t before = run;
-  for (size_t i = run; i < std::min(run + kEntriesInRun - 1, entries.size()); ++i)
-    before += is_before(i) ? 1 : 0;
-  while (before < entries.size() && entries[before].range.last < place) ++before;
-  return entries.begin() + static_cast<ptrdiff_t>(before);
+}  // namespace
+
+// ---- chunks
+
+void PageDirectory::Chunk::NoteEnds() {
+  const auto end_of = [](const Entry& entry) { return entry.range.last.coarse; };
+  std::fill(std::ranges::transform(entries, ends.begin(), end_of).out, ends.end(), UINT64_MAX);
 }
 
-}  // namespace
+// It counts the earlier runs and entries instead of searching, because counting has no branch that
+// the processor could mispredict.
+size_t PageDirectory::Chunk::CoarselyBefore(ItemPlace place) const {
+  size_t run = 0;
+  for (size_t i = kEntriesInRun - 1; i < kPagesInChunk - 1; i += kEntriesInRun)
+    run += ends[i] < place.coarse ? kEntriesInRun : 0;
+  size_t before = run;
+  for (size_t i = 0; i < kEntriesInRun - 1; ++i) before += ends[run + i] < place.coarse ? 1 : 0;
+  return before;
+}
+
+size_t PageDirectory::Chunk::Before(ItemPlace place) const {
+  size_t before = CoarselyBefore(place);
+  while (before < entries.size() && entries[before].range.last < place) ++before;
+  return before;
+}
 
 // ---- stored
 
@@ -155,8 +164,9 @@ void PageDirectory::Set(Entry entry) {
       is_last_found ? last_found_.chunk : std::min(ChunkAt(entry.range.first), chunks_.size() - 1);
   std::vector<Entry>& entries = chunks_[index]->entries;
   stamps_[index] = std::max(stamps_[index], entry.stamp);
-  const auto at = is_last_found ? entries.begin() + static_cast<ptrdiff_t>(last_found_.entry)
-                                : EntryFrom(entries, entry.range.first);
+  const auto at = entries.begin() +
+                  static_cast<ptrdiff_t>(is_last_found ? last_found_.entry
+                                                       : chunks_[index]->Before(entry.range.first));
   if (at != entries.end() && at->range == entry.range) {
     const Entry before = std::exchange(*at, entry);
     Count(before, kTakenOff);
@@ -164,6 +174,7 @@ void PageDirectory::Set(Entry entry) {
     sums_.Add(index, uint64_t{entry.items} - before.items);
   } else {
     entries.insert(at, entry);
+    chunks_[index]->NoteEnds();
     sums_.Add(index, entry.items);
   }
   NoteChange(index);
@@ -174,11 +185,12 @@ void PageDirectory::Remove(PageRange range) {
   const size_t index = ChunkAt(range.first);
   if (index == chunks_.size()) return;
   Chunk& chunk = *chunks_[index];
-  const auto at = EntryFrom(chunk.entries, range.first);
+  const auto at = chunk.entries.begin() + static_cast<ptrdiff_t>(chunk.Before(range.first));
   if (at->range != range) return;
   Count(*at, kTakenOff);
   sums_.Add(index, kTakenOff * at->items);
   chunk.entries.erase(at);
+  chunk.NoteEnds();
   if (!chunk.entries.empty()) return NoteChange(index);
   unused_.push_back(chunk.number);
   std::erase(changed_, &chunk);
@@ -201,6 +213,7 @@ void PageDirectory::AddChunk(size_t index, Chunk chunk) {
   uint64_t items = 0;
   for (const Entry& entry : chunk.entries) items += entry.items;
   sums_.Insert(index, items);
+  chunk.NoteEnds();
   const auto offset = static_cast<ptrdiff_t>(index);
   lasts_.insert(lasts_.begin() + offset, chunk.entries.back().range.last);
   stamps_.insert(stamps_.begin() + offset,
@@ -213,6 +226,7 @@ void PageDirectory::Split(size_t index) {
   Chunk upper{.number = NewNumber(), .entries = {lower.begin() + kPagesInChunk / 2, lower.end()}};
   lower.resize(kPagesInChunk / 2);
   lower.shrink_to_fit();  // in a list or a stream, this half is not expected to grow again
+  chunks_[index]->NoteEnds();
   for (const Entry& entry : upper.entries) sums_.Add(index, kTakenOff * entry.items);
   AddChunk(index + 1, std::move(upper));
   NoteChange(index);
@@ -268,7 +282,8 @@ size_t PageDirectory::ChunkAt(ItemPlace place) const {
 
 const DirectoryEntry* PageDirectory::From(ItemPlace place) const {
   const size_t index = ChunkAt(place);
-  return index == chunks_.size() ? nullptr : &*EntryFrom(chunks_[index]->entries, place);
+  return index == chunks_.size() ? nullptr
+                                 : &chunks_[index]->entries[chunks_[index]->Before(place)];
 }
 
 const DirectoryEntry* PageDirectory::Before(PageRange range) const {
@@ -296,22 +311,30 @@ const DirectoryEntry* PageDirectory::ChangedFrom(ItemPlace place, uint64_t since
   if (index > 0) gap.first = std::max(gap.first, lasts_[index - 1].next());
   if (index == chunks_.size()) return {.range = gap};
   const std::vector<Entry>& entries = chunks_[index]->entries;
-  const auto at = EntryFrom(entries, place);
-  last_found_ = {index, static_cast<size_t>(at - entries.begin())};
+  last_found_ = {index, chunks_[index]->Before(place)};
+  const auto at = entries.begin() + static_cast<ptrdiff_t>(last_found_.entry);
   if (at->range.Has(place)) return *at;
   gap.last = std::min(gap.last, at->range.first.previous());
   if (at != entries.begin()) gap.first = std::max(gap.first, (at - 1)->range.last.next());
   return {.range = gap};
 }
 
-void PageDirectory::Prefetch(ItemPlace place) const {
+size_t PageDirectory::PrefetchChunk(ItemPlace place) const {
+  constexpr size_t kCacheLine = 64;
   const size_t index = ChunkAt(place);
-  if (index == chunks_.size()) return;
-  const std::vector<Entry>& entries = chunks_[index]->entries;
-  for (const Entry& entry : entries) {
-    __builtin_prefetch(&entry.range.last);
-    asm volatile("");  // without this, g++ optimizes away a function that only prefetches
-  }
+  if (index == chunks_.size()) return index;
+  for (size_t at = 0; at < sizeof(Chunk) + kCacheLine; at += kCacheLine)
+    __builtin_prefetch(reinterpret_cast<const char*>(chunks_[index].get()) +
+                       std::min(at, sizeof(Chunk) - 1));
+  return index;
+}
+
+void PageDirectory::PrefetchEntry(size_t chunk, ItemPlace place) const {
+  if (chunk == chunks_.size()) return;
+  const Entry* const entry = chunks_[chunk]->entries.data() + chunks_[chunk]->CoarselyBefore(place);
+  __builtin_prefetch(entry);
+  __builtin_prefetch(&entry->live);
+  asm volatile("");  // without this, g++ optimizes away a function that only prefetches
 }
 
 uint64_t PageDirectory::ItemsBefore(ItemPlace place) const {
@@ -319,7 +342,7 @@ uint64_t PageDirectory::ItemsBefore(ItemPlace place) const {
   uint64_t items = sums_.Before(index);
   if (index == chunks_.size()) return items;
   const std::vector<Entry>& entries = chunks_[index]->entries;
-  for (const Entry& entry : std::span(entries.begin(), EntryFrom(entries, place)))
+  for (const Entry& entry : std::span(entries).first(chunks_[index]->Before(place)))
     items += entry.items;
   return items;
 }
@@ -345,7 +368,7 @@ Type PageDirectory::type() const {
 }
 
 size_t PageDirectory::memory_bytes() const {
-  return chunks_.size() * (2 * sizeof(Chunk) + kPagesInChunk * sizeof(Entry));
+  return chunks_.size() * (sizeof(Chunk) + kPagesInChunk * sizeof(Entry));
 }
 
 }  // namespace cartwheel::cluster

@@ -27,6 +27,7 @@ inline constexpr std::string_view kDirectoriesKey = "pages";
 
 class PageDirectory {
  public:
+  static constexpr size_t kPagesInChunk = 32;  // a chunk is split when it gets so many
   struct Entry {
     PageRange range;
     uint32_t items = 0;
@@ -63,8 +64,10 @@ class PageDirectory {
   // Returns the page that holds the place. If no page does, it returns an entry whose `stamp` is 0
   // and whose range is the gap around the place, limited to QuarterOf(place).
   Entry At(ItemPlace place) const;
-  // Loads into the processor's cache the entries that At(place) is going to read.
-  void Prefetch(ItemPlace place) const;
+  // These load into the processor's cache what At(place) is going to read. The second takes the
+  // result of the first, and should come some time later, before any change.
+  size_t PrefetchChunk(ItemPlace place) const;
+  void PrefetchEntry(size_t chunk, ItemPlace place) const;
 
   // Returns how many items, of all types, are in the pages that end before the place.
   uint64_t ItemsBefore(ItemPlace place) const;
@@ -93,6 +96,13 @@ class PageDirectory {
     uint32_t number = 0;
     bool has_changed = false;
     std::vector<Entry> entries{};  // never empty
+    // The coarse last place of each entry, and then the largest number. A search reads only these.
+    std::array<uint64_t, kPagesInChunk> ends{};
+
+    void NoteEnds();
+    size_t CoarselyBefore(ItemPlace place) const;
+    // Returns how many entries end before `place`.
+    size_t Before(ItemPlace place) const;
   };
   struct Position {
     size_t chunk = 0;

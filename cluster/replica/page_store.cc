@@ -130,7 +130,7 @@ LargeCollection* PageStore::Find(std::string_view store_key) {
 
 LargeCollection* PageStore::Find(const KeyRef& ref) {
   if (!has_any_) return nullptr;
-  EncodeStoreKey(ref, key_);
+  key_ = records_.store_keys().Of(ref);
   return Find(key_);
 }
 

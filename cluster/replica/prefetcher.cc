@@ -41,17 +41,23 @@ void Prefetcher::PrefetchPagesOfCommands(const std::function<Arguments(size_t)>&
 void Prefetcher::PrefetchPagesAt(
     const std::function<std::optional<ItemPlace>(size_t, Type)>& place_of) {
   if (!pages_.has_any()) return;
-  boost::container::small_vector<std::pair<const LargeCollection*, ItemPlace>, 16> items;
+  struct Item {
+    const LargeCollection* large;
+    ItemPlace place;
+    size_t chunk;
+  };
+  boost::container::small_vector<Item, 16> items;
   for (size_t i = 0; i < roots_.size(); ++i) {
     const LargeCollection* const large = pages_.open().Find(roots_[i]);
     const auto place = large == nullptr ? std::nullopt : place_of(i, large->type);
     if (!place) continue;
-    if (!items.empty() && items.back() == std::pair(large, *place)) continue;
-    large->directory.Prefetch(items.emplace_back(large, *place).second);
+    if (!items.empty() && items.back().large == large && items.back().place == *place) continue;
+    items.push_back({large, *place, large->directory.PrefetchChunk(*place)});
   }
+  for (const auto& [large, place, chunk] : items) large->directory.PrefetchEntry(chunk, place);
   if (page_keys_.size() < items.size()) page_keys_.resize(items.size());
   views_.clear();
-  for (const auto& [large, place] : items) {
+  for (const auto& [large, place, chunk] : items) {
     std::string& store_key = page_keys_[views_.size()];
     EncodePageKey(large->store_key, large->directory.At(place).range, store_key);
     views_.emplace_back(store_key);

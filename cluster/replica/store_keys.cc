@@ -2,7 +2,21 @@
 
 #include <algorithm>
 
+#include "cluster/base/encoding.h"
+
 namespace cartwheel::cluster {
+namespace {
+
+// The keys of one script mostly differ in their ends.
+uint64_t CheapHashOf(std::string_view key) {
+  constexpr size_t kBytes = sizeof(uint64_t);
+  uint64_t end = key.empty() ? 0 : static_cast<uint8_t>(key.back());
+  if (key.size() >= kBytes) end = LoadLittle<kBytes>(key.data() + key.size() - kBytes);
+  constexpr uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;
+  return (end + key.size()) * kGoldenRatio >> 58;
+}
+
+}  // namespace
 
 // A pipeline may have keys that are not used here, and the same key several times.
 std::string_view StoreKeys::OfAnother(const KeyRef& ref) {
@@ -12,8 +26,11 @@ std::string_view StoreKeys::OfAnother(const KeyRef& ref) {
     next_ = i + 1;
     return last_ = expected_[i];
   }
-  EncodeStoreKey(ref, unexpected_);
-  return last_ = unexpected_;
+  constexpr size_t kLongestKept = 256;
+  std::string& store_key =
+      ref.key.size() > kLongestKept ? long_ : latest_[CheapHashOf(ref.key) % latest_.size()];
+  if (!IsOf(ref, store_key)) EncodeStoreKey(ref, store_key);
+  return last_ = store_key;
 }
 
 std::span<const std::string_view> StoreKeys::Expect(std::span<const KeyRef> keys) {
@@ -34,10 +51,10 @@ std::span<const std::string_view> StoreKeys::Expect(std::span<const KeyRef> keys
 
 void StoreKeys::Trim() {
   constexpr size_t kKeptBytes = 1 << 20;
-  if (unexpected_.capacity() + bytes_.capacity() <= kKeptBytes) return;
+  if (long_.capacity() + bytes_.capacity() <= kKeptBytes) return;
   last_ = {};
   expected_.clear();
-  std::string().swap(unexpected_);
+  std::string().swap(long_);
   std::string().swap(bytes_);
 }
 

@@ -1,6 +1,8 @@
 // Makes the store key of a key once, for the prefetch and for all steps of the command after it.
+// The latest short ones are kept, since a script uses the same few keys again and again.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <span>
 #include <string>
@@ -28,7 +30,8 @@ class StoreKeys {
   std::string_view OfAnother(const KeyRef& ref);
 
   std::string_view last_;
-  std::string unexpected_;
+  std::array<std::string, 64> latest_;  // by a hash of the key
+  std::string long_;
   std::string bytes_;  // of the expected keys
   std::vector<std::string_view> expected_;
   size_t next_ = 0;
