@@ -26,9 +26,9 @@ constexpr std::string_view kLossesKey = "losses";
 constexpr std::string_view kVnodePrefix = "vnode";
 
 // The vnodes are stored when the journal reaches this size. With six bytes a write and 1,024
-// vnodes, at most one vnode is stored for every 170 writes, or for every 13 turns if each turn has
-// only one write.
-constexpr uint64_t kMostJournalBytes = 1 << 20;
+// vnodes, at most one vnode is stored for every 42 writes, or for every 3 turns if each turn has
+// only one write. A longer journal would take up to twice its size in memory.
+constexpr uint64_t kMostJournalBytes = 256 << 10;
 constexpr uint64_t kBesideEntry = 64;  // about the engine's overhead for a journal entry
 
 constexpr uint64_t kOwnBit = 1 << 15;
