@@ -339,17 +339,21 @@ TeamReplica::Applied TeamReplica::Apply(const LoggedWrite& write, Time now) {
   const Partition partition = store.PartitionOfUsed(write.ref);
   if (!store.Owns(partition)) return Applied::kYes;
   const bool is_in_place = write.form == LoggedWrite::Form::kDeltaInPlace;
-  MessageReader in(write.body);
-  std::optional<Delta> delta;
-  in.Value(container_).LastDelta(delta, is_in_place);
-  if (!in.ok() || !in.empty() || delta.has_value() == (write.form == LoggedWrite::Form::kCopy))
-    return Applied::kNever;
+  const std::span<const Dot> dots(write.dots.data(), write.dots.size());
+  Refusal refusal = Refusal::kNone;
+  if (PlainKey plain; write.form != LoggedWrite::Form::kCopy ||
+                      !DecodeFromMessage(write.body, plain) ||
+                      !store.merger().StorePlain(write.ref, plain, dots, now.unix_ms)) {
+    MessageReader in(write.body);
+    std::optional<Delta> delta;
+    in.Value(container_).LastDelta(delta, is_in_place);
+    if (!in.ok() || !in.empty() || delta.has_value() == (write.form == LoggedWrite::Form::kCopy))
+      return Applied::kNever;
+    MergeWatcher* const watcher = store.merger().SetWatcher(nullptr);
+    refusal = TakeCopy(store, {write.ref, dots, container_, delta, is_in_place}, now.unix_ms);
+    store.merger().SetWatcher(watcher);
+  }
   context_.leases.last_entry[partition] = applying_;
-  MergeWatcher* const watcher = store.merger().SetWatcher(nullptr);
-  const Refusal refusal = TakeCopy(
-      store, {write.ref, {write.dots.data(), write.dots.size()}, container_, delta, is_in_place},
-      now.unix_ms);
-  store.merger().SetWatcher(watcher);
   NodeStatistics& statistics = context_.statistics;
   statistics.NoteCopy(refusal);
   if (refusal == Refusal::kNone) {

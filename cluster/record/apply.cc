@@ -3,12 +3,22 @@
 #include <algorithm>
 #include <tuple>
 
+#include "cluster/record/plain_key.h"
 #include "cluster/record/removed.h"
 #include "cluster/record/retraction.h"
 #include "cluster/record/shown_dots.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
+namespace {
+
+// Whether the join of the two entries is `theirs`.
+bool Overtakes(const Counter::Entry& theirs, const Counter::Entry& ours) {
+  return theirs.first == ours.first && theirs.total >= ours.total &&
+         std::tie(theirs.reset, theirs.reset_by) >= std::tie(ours.reset, ours.reset_by);
+}
+
+}  // namespace
 
 bool IsAllReceived(const Context& context, const ReceivedDots& received) {
   return std::ranges::all_of(context.intervals(), [&](const Context::Interval& each) {
@@ -66,10 +76,8 @@ bool MayForget(const Container& container, const Floor& floor) {
 
 [[gnu::flatten]] bool Replaces(const Container& copy, const Container& local,
                                const ReceivedDots& received) {
-  const auto has_items = [](const Container& each) {
-    return !each.elements.empty() || !each.element_counters.empty() || each.paging;
-  };
-  if (has_items(copy) || has_items(local) || copy.versions.size() > 1 ||
+  if (copy.paging || local.paging || !copy.element_counters.empty() ||
+      !local.element_counters.empty() || copy.has_siblings || copy.versions.size() > 1 ||
       copy.decision < local.decision || copy.context == local.context ||
       !copy.context.Includes(local.context) || HasRetractions(copy.context) ||
       (local.context.empty() && copy.IsDeleted()))
@@ -81,15 +89,33 @@ bool MayForget(const Container& container, const Floor& floor) {
   };
   const auto is_overtaken = [&](const Counter::Entry& ours) {
     const Counter::Entry* const theirs = copy.counter.Find(ours.first);
-    return theirs != nullptr && theirs->total >= ours.total &&
-           std::tie(theirs->reset, theirs->reset_by) >= std::tie(ours.reset, ours.reset_by);
+    return theirs != nullptr && Overtakes(*theirs, ours);
   };
   const auto was_removed = [&](const Counter::Entry& theirs) {
     return theirs.reset != theirs.total && WasRemoved(theirs, &local.counter, received);
   };
-  return std::ranges::all_of(copy.versions, stays) &&
+  const auto is_new = [&](const Element& element) {
+    return !local.context.Covers(element.dot) && !received.Has(element.dot);
+  };
+  return std::ranges::all_of(copy.versions, stays) && std::ranges::all_of(copy.elements, is_new) &&
          std::ranges::all_of(local.counter.entries(), is_overtaken) &&
          std::ranges::none_of(copy.counter.entries(), was_removed);
+}
+
+[[gnu::flatten]] bool Replaces(const PlainKey& copy, const PlainKey& local,
+                               const ReceivedDots& received) {
+  const Context::Interval& ours = local.writes;
+  const bool follows = local.empty()
+                           ? !copy.IsDeleted()
+                           : copy.Covers({ours.actor, ours.first}) && copy.writes.last > ours.last;
+  const auto is_new = [&](Dot dot) { return !local.Covers(dot) && !received.Has(dot); };
+  const auto& version = copy.version;
+  const auto& count = copy.count;
+  return follows && copy.decision >= local.decision &&
+         (!version || (!IsOutdated(*version, copy.decision) &&
+                       (is_new(version->dot) || version == local.version))) &&
+         (!local.count || (count && Overtakes(*count, *local.count))) &&
+         (!count || count->reset == count->total || count == local.count || is_new(count->last()));
 }
 
 }  // namespace cartwheel::cluster

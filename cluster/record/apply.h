@@ -43,8 +43,10 @@ bool ForgetResetCounts(Container& container, const Floor& floor);
 bool MayForget(const Container& container, const Floor& floor);
 
 // Returns true only if ApplyCopy would give the copy itself, and the copy differs from `local`.
-// That holds for nearly every string, counter and tombstone that a follower gets from the log. It
-// returns false for a collection. `local` is empty if there is no record.
+// That holds for nearly every string, counter and tombstone that a follower gets from the log, and
+// for a collection whose items are all new. `local` is empty if there is no record. Its elements do
+// not matter, so they may be left out.
 bool Replaces(const Container& copy, const Container& local, const ReceivedDots& received);
+bool Replaces(const PlainKey& copy, const PlainKey& local, const ReceivedDots& received);
 
 }  // namespace cartwheel::cluster

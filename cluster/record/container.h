@@ -47,6 +47,7 @@ struct Version {
 };
 
 struct Paging;
+struct PlainKey;  // plain_key.h
 
 // An optional Paging that takes only the room of a pointer, since few keys have a Paging.
 class OptionalPaging {
@@ -172,6 +173,7 @@ struct Seen {
   bool empty() const { return context.empty() && !in_pages; }
   // Makes it SeenOf(container), in the memory that it has.
   void Assign(const Container& container);
+  void Assign(const PlainKey& key);
   void clear();
   void Join(const Seen& other);
   bool operator==(const Seen&) const = default;

@@ -54,8 +54,10 @@ uint8_t FormatOf(const Container& container, bool is_stored) {
     return type == Type::kStream ? kLaterRootFormat : kRootFormat;
   }
   uint8_t format = kElementsFormat;
-  for (const Element& each : container.elements)
-    format = std::max(format, FormatOfItems(each.type, Expires(each)));
+  for (const Element& each : container.elements) {
+    if (each.type >= Type::kStream || Expires(each))
+      format = std::max(format, FormatOfItems(each.type, Expires(each)));
+  }
   return format;
 }
 
@@ -87,6 +89,15 @@ bool MayBeHidden(const Container& container, const PackedElements& packed) {
 uint8_t StoredFlags(const Container& container) {
   return static_cast<uint8_t>((container.own_contiguous ? kOwnContiguous : 0) |
                               (MayBeHidden(container) ? kMayBeHidden : 0));
+}
+
+bool MayBeHidden(const PlainKey& key) {
+  return key.IsDeleted() || key.expire_at() != kNoExpiry;
+}
+
+size_t MostBytes(const PlainKey& key) {
+  return kMostHead + 2 * kMostInterval + kMostVersion + kMostEntry + kChecksumBytes +
+         (key.version ? key.version->bytes.size() : 0);
 }
 
 size_t MostBytes(const Container& container) {
@@ -168,9 +179,10 @@ char* PutVersion(const Actors& actors, const Version& version, char* at) {
 }
 
 template <typename Actors>
-char* PutCounter(const Actors& actors, const Counter& counter, bool of_item, char* at) {
-  at = PutVarint(counter.entries().size(), at);
-  for (const Counter::Entry& entry : counter.entries()) {
+char* PutCounter(const Actors& actors, std::span<const Counter::Entry> entries, bool of_item,
+                 char* at) {
+  at = PutVarint(entries.size(), at);
+  for (const Counter::Entry& entry : entries) {
     at = PutDot(actors, entry.first, at);
     at = PutVarint(entry.total.number - entry.first.number, at);
     at = PutVarint(entry.total.taken, PutVarint(entry.total.added, at));
@@ -192,7 +204,7 @@ template <typename Actors>
     *at++ = static_cast<char>(each.type);
     at = PutVarint(each.name.size(), at);
     at = PutBytes(each.name, at);
-    at = PutCounter(actors, each.counter, /*of_item=*/true, at);
+    at = PutCounter(actors, each.counter.entries(), /*of_item=*/true, at);
   }
   return at;
 }
@@ -210,7 +222,8 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   at = PutContext(actors, container.context.intervals(), container.decision, at);
   at = PutVarint(container.versions.size(), at);
   for (const Version& version : container.versions) at = PutVersion(actors, version, at);
-  if (!container.counter.empty()) at = PutCounter(actors, container.counter, /*of_item=*/false, at);
+  if (!container.counter.empty())
+    at = PutCounter(actors, container.counter.entries(), /*of_item=*/false, at);
   if (!has_elements) return at;
   at = PutElementCounters(actors, container.element_counters, at);
   at = PutElements(actors, container, at, base);
@@ -230,7 +243,25 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   return at;
 }
 
-[[gnu::flatten]] void TakeContext(ContainerReader& in, Context& context, DecisionNumber& decision) {
+template <typename Actors>
+[[gnu::flatten]] char* PutPlainKey(const Actors& actors, const PlainKey& key, int flags, char* at) {
+  *at++ = static_cast<char>(kContainerFormat << 4 | flags | (key.count ? kHasCounter : 0));
+  at = PutVarint(key.versions().size(), PutContext(actors, {&key.writes, 1}, key.decision, at));
+  if (key.version) at = PutVersion(actors, *key.version, at);
+  return key.count ? PutCounter(actors, {&*key.count, 1}, /*of_item=*/false, at) : at;
+}
+
+// Takes the place of a Context and of a Counter for a decoder, and refuses a second part of each.
+struct PlainParts {
+  PlainKey& key;
+
+  bool AppendInterval(const Context::Interval& interval) const {
+    return std::exchange(key.writes, interval).actor == ActorId{};
+  }
+  bool AppendEntry(const Counter::Entry& entry) const { return !std::exchange(key.count, entry); }
+};
+
+[[gnu::flatten]] void TakeContext(ContainerReader& in, auto& context, DecisionNumber& decision) {
   ActorId before{};
   for (uint64_t actors = in.Varint(); actors > 0 && in.ok(); --actors) {
     const ActorId actor = in.Actor();
@@ -279,7 +310,7 @@ void TakeVersion(ContainerReader& in, Version& version) {
   version.bytes = in.Bytes(in.Varint());
 }
 
-void TakeCounter(ContainerReader& in, bool of_item, Counter& counter) {
+void TakeCounter(ContainerReader& in, bool of_item, auto& counter) {
   uint64_t entries = in.Varint();
   if (entries == 0) in.Fail(ContainerFault::kMalformed);
   for (; entries > 0 && in.ok(); --entries) {
@@ -362,6 +393,20 @@ bool StaysPacked(const ContainerReader& in, const Container& so_far, PackedEleme
     TakeVersion(own, out.versions.emplace_back());
   if (has_counter) TakeCounter(own, /*of_item=*/false, out.counter);
   in = own;
+}
+
+// Reads all of `in`, which must be of format 2.
+[[gnu::flatten]] bool TakePlainKey(ContainerReader in, uint8_t known_flags, PlainKey& out) {
+  const uint8_t head = in.Byte();
+  if ((head & ~known_flags) != kContainerFormat << 4) return false;
+  out.own_contiguous = (head & kOwnContiguous) != 0;
+  const PlainParts parts{out};
+  TakeContext(in, parts, out.decision);
+  const uint64_t versions = in.Varint();
+  if (!in.ok() || versions > 1) return false;
+  if (versions == 1) TakeVersion(in, out.version.emplace());
+  if ((head & kHasCounter) != 0) TakeCounter(in, /*of_item=*/false, parts);
+  return in.ok() && in.rest().empty() && out.IsConsistent();
 }
 
 // Reads one container. If `packed` is not nullptr and the items of a collection can stay packed,
@@ -471,6 +516,15 @@ void EncodeStored(std::string_view store_key, const Container& container,
   });
 }
 
+void EncodeStored(std::string_view store_key, const PlainKey& key, ActorTable& actors,
+                  std::string& out) {
+  const int flags =
+      (key.own_contiguous ? kOwnContiguous : 0) | (MayBeHidden(key) ? kMayBeHidden : 0);
+  out.resize_and_overwrite(MostBytes(key), [&](char* begin, size_t) {
+    return AppendChecksum(store_key, begin, PutPlainKey(StoredActors(actors), key, flags, begin));
+  });
+}
+
 bool HasRightChecksum(std::string_view store_key, std::string_view record) {
   if (!PeekIsSpliced(record)) return EndsWithChecksum(store_key, record);
   const auto parts = SplicedRecord::Split(record);
@@ -495,7 +549,10 @@ std::expected<void, ContainerFault> DecodeSound(std::string_view record, const A
                                                 Container& out, PackedElements* packed) {
   out.clear();
   if (packed != nullptr) packed->clear();
-  if (PeekIsPlain(record)) return DecodePlain(record, actors, out);
+  if (PeekIsPlain(record)) {
+    PlainKey key;
+    return DecodePlain(record, actors, key).transform([&] { key.ExpandTo(out); });
+  }
   if (PeekIsSpliced(record)) [[unlikely]]
     return DecodeSpliced(record, actors, out);
   ContainerReader in(CoveredBy(record), &actors);
@@ -508,6 +565,13 @@ std::expected<void, ContainerFault> DecodeSound(std::string_view record, const A
   out.clear();
   if (packed != nullptr) packed->clear();
   return std::unexpected(in.fault());
+}
+
+bool DecodeSound(std::string_view record, const ActorTable& actors, PlainKey& out) {
+  if (PeekIsPlain(record)) return DecodePlain(record, actors, out).has_value();
+  return TakePlainKey({CoveredBy(record), &actors}, kOwnContiguous | kHasCounter | kMayBeHidden,
+                      out) &&
+         PeekMayBeHidden(record) == MayBeHidden(out);
 }
 
 size_t RecordBytesOf(const Value& value) {
@@ -546,6 +610,17 @@ void EncodeToMessage(const Container& container, std::string& out) {
   out.resize_and_overwrite(before + MostBytes(container), [&](char* begin, size_t) {
     return PutContainer(SentActors{}, container, 0, begin + before) - begin;
   });
+}
+
+void EncodeToMessage(const PlainKey& key, std::string& out) {
+  const size_t before = out.size();
+  out.resize_and_overwrite(before + MostBytes(key), [&](char* begin, size_t) {
+    return PutPlainKey(SentActors{}, key, 0, begin + before) - begin;
+  });
+}
+
+bool DecodeFromMessage(std::string_view in, PlainKey& out) {
+  return TakePlainKey({in, nullptr}, kHasCounter, out);
 }
 
 std::expected<void, ContainerFault> TakeFromMessage(std::string_view& in, Container& out) {

@@ -94,6 +94,9 @@ void EncodeStored(std::string_view store_key, const Container& container, ActorT
 // Encodes the stored form of a collection whose items are in `packed`, and not in `container`.
 void EncodeStored(std::string_view store_key, const Container& container,
                   const PackedElements& packed, ActorTable& actors, std::string& out);
+// Encodes a key that is not empty as its container would be, in format 2.
+void EncodeStored(std::string_view store_key, const PlainKey& key, ActorTable& actors,
+                  std::string& out);
 // Decodes and checks a stored record, which may be any bytes. Overwrites `out`, whose capacity is
 // reused; after a fault `out` is empty. The versions' bytes are views into `record`. If `packed` is
 // given and the items can stay packed, `packed` gets them and `out` has no elements. Otherwise
@@ -106,6 +109,9 @@ bool HasRightChecksum(std::string_view store_key, std::string_view record);
 // Works like DecodeStored, but skips the checksum. Use it only if the checksum is known to match.
 std::expected<void, ContainerFault> DecodeSound(std::string_view record, const ActorTable& actors,
                                                 Container& out, PackedElements* packed);
+// The same into an empty PlainKey. Returns false if none stands for the record, or if the record is
+// ill-formed. `out` may hold anything then.
+bool DecodeSound(std::string_view record, const ActorTable& actors, PlainKey& out);
 
 // Returns the size of the record of a key that was written once, with this value.
 size_t RecordBytesOf(const Value& value);
@@ -135,9 +141,12 @@ static_assert(kEmptyContainer[0] == kContainerFormat << 4);
 
 // Appends the container to `out`, in the form for messages.
 void EncodeToMessage(const Container& container, std::string& out);
+void EncodeToMessage(const PlainKey& key, std::string& out);
 // Decodes and checks a container at the front of `in`, which may be any bytes, and removes it from
 // `in`. After a fault `in` is unchanged and `out` is empty. The views in `out` point into the bytes
 // of `in`.
 std::expected<void, ContainerFault> TakeFromMessage(std::string_view& in, Container& out);
+// Returns false, as DecodeSound does, unless `in` is exactly the container of a PlainKey.
+bool DecodeFromMessage(std::string_view in, PlainKey& out);
 
 }  // namespace cartwheel::cluster

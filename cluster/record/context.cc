@@ -100,10 +100,7 @@ uint64_t Context::Highest(ActorId actor) const {
 }
 
 bool Context::AppendInterval(const Interval& interval) {
-  if (interval.actor == ActorId{} || interval.first == 0 || interval.last < interval.first ||
-      interval.last > kMaxDotNumber) {
-    return false;
-  }
+  if (!interval.IsValid()) return false;
   if (!intervals_.empty()) {
     const Interval& back = intervals_.back();
     if (interval.actor < back.actor) return false;

@@ -28,6 +28,9 @@ class Context {
     uint64_t first = 0;
     uint64_t last = 0;
 
+    bool IsValid() const {
+      return actor != ActorId{} && first != 0 && first <= last && last <= kMaxDotNumber;
+    }
     bool operator==(const Interval&) const = default;
   };
 

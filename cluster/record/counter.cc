@@ -23,6 +23,11 @@ uint64_t Taken(const Counter::Entry& entry) {
   return entry.total.taken - entry.reset.taken;
 }
 
+void NoteIncrement(Counter::Entry& entry, uint64_t number) {
+  storage::Check(entry.total.number < number, "an increment comes after those before it");
+  entry.total.number = number;
+}
+
 }  // namespace
 
 Counter::Entry& Counter::ContinueOrBegin(Dot dot, uint64_t since) {
@@ -30,32 +35,33 @@ Counter::Entry& Counter::ContinueOrBegin(Dot dot, uint64_t since) {
   auto at = std::lower_bound(entries_.begin(), entries_.end(), dot, NamedBefore);
   const bool goes_on = at != entries_.begin() && (at - 1)->first.actor == dot.actor &&
                        (at - 1)->first.number >= since;
-  Entry& entry =
-      goes_on ? *(at - 1) : *entries_.insert(at, Entry{.first = dot, .total = {}, .reset = {}});
-  storage::Check(entry.total.number < dot.number, "an increment comes after those before it");
-  entry.total.number = dot.number;
-  return entry;
+  return goes_on ? *(at - 1) : *entries_.insert(at, Entry{.first = dot, .total = {}, .reset = {}});
 }
 
-void Counter::Add(Dot dot, int64_t delta, uint64_t since) {
-  Entry& entry = ContinueOrBegin(dot, since);
+void Counter::Entry::Add(uint64_t number, int64_t delta) {
+  NoteIncrement(*this, number);
   const auto bits = static_cast<uint64_t>(delta);
   if (delta >= 0) {
-    entry.total.added += bits;
+    total.added += bits;
   } else {
-    entry.total.taken += 0 - bits;
+    total.taken += 0 - bits;
   }
   // Counting far up and down again and again makes both sums grow, even if the value stays small.
   // Before one of them can overflow, the same amount is taken off both, which keeps the value.
   constexpr uint64_t kLarge = uint64_t{1} << 63;
-  if (std::max(Added(entry), Taken(entry)) < kLarge) return;
-  const uint64_t both = std::min(Added(entry), Taken(entry));
-  entry.total.added -= both;
-  entry.total.taken -= both;
+  if (std::max(Added(*this), Taken(*this)) < kLarge) return;
+  const uint64_t both = std::min(Added(*this), Taken(*this));
+  total.added -= both;
+  total.taken -= both;
+}
+
+void Counter::Add(Dot dot, int64_t delta, uint64_t since) {
+  ContinueOrBegin(dot, since).Add(dot.number, delta);
 }
 
 void Counter::AddScore(Dot dot, double delta, uint64_t since) {
   Entry& entry = ContinueOrBegin(dot, since);
+  NoteIncrement(entry, dot.number);
   entry.total.added = std::bit_cast<uint64_t>(std::bit_cast<double>(entry.total.added) + delta);
 }
 
@@ -101,9 +107,9 @@ const Counter::Entry* Counter::Find(Dot first) const {
   return at == entries_.end() || at->first != first ? nullptr : &*at;
 }
 
-int64_t Counter::Sum(int64_t base) const {
+int64_t Counter::SumOf(std::span<const Entry> entries, int64_t base) {
   __int128_t sum = base;
-  for (const Entry& entry : entries_) sum += static_cast<__int128_t>(Added(entry)) - Taken(entry);
+  for (const Entry& entry : entries) sum += static_cast<__int128_t>(Added(entry)) - Taken(entry);
   using Limits = std::numeric_limits<int64_t>;
   return static_cast<int64_t>(std::clamp<__int128_t>(sum, Limits::min(), Limits::max()));
 }
@@ -118,17 +124,17 @@ double Counter::SumOfScores(double base) const {
   return base;
 }
 
+// Checks only conditions that Join preserves. Otherwise the join of two well-formed counters could
+// be refused.
+bool Counter::Entry::IsValid() const {
+  if (first.actor == ActorId{} || first.number == 0) return false;
+  if (total.number < first.number || total.number > kMaxDotNumber) return false;
+  if (reset.number == 0) return reset == Sums{} && reset_by == Dot{};
+  return first.number <= reset.number && reset.number <= total.number;
+}
+
 bool Counter::AppendEntry(const Entry& entry) {
-  // Checks only conditions that Join preserves. Otherwise the join of two well-formed counters
-  // could be refused.
-  if (entry.first.actor == ActorId{} || entry.first.number == 0) return false;
-  if (entry.total.number < entry.first.number || entry.total.number > kMaxDotNumber) return false;
-  if (entry.reset.number > entry.total.number) return false;
-  if (entry.reset.number == 0 && (entry.reset != Sums{} || entry.reset_by != Dot{})) {
-    return false;
-  }
-  if (entry.reset.number != 0 && entry.reset.number < entry.first.number) return false;
-  if (!entries_.empty() && entry.first <= entries_.back().first) return false;
+  if (!entry.IsValid() || (!entries_.empty() && entry.first <= entries_.back().first)) return false;
   entries_.push_back(entry);
   return true;
 }

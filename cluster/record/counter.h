@@ -45,6 +45,10 @@ class Counter {
 
     Dot last() const { return {first.actor, total.number}; }
     bool IsLive() const { return reset.number < total.number; }
+    // Whether the entry's numbers are in range and do not contradict each other.
+    bool IsValid() const;
+    // Adds `delta` as the increment `number` of the entry's actor.
+    void Add(uint64_t number, int64_t delta);
     bool operator==(const Entry&) const = default;
   };
 
@@ -95,7 +99,8 @@ class Counter {
   const Entry* Find(Dot first) const;
   // Returns `base` plus the increments that are not reset. The counts of several actors may
   // together exceed int64_t: then the sum is clamped.
-  int64_t Sum(int64_t base = 0) const;
+  int64_t Sum(int64_t base = 0) const { return SumOf(entries(), base); }
+  static int64_t SumOf(std::span<const Entry> entries, int64_t base);
   double SumOfScores(double base) const;
   // Whether any increment is not reset. If so, the key or item exists, even if the sum is 0.
   bool IsLive() const {
@@ -108,7 +113,7 @@ class Counter {
   // Sorted by `first`.
   std::span<const Entry> entries() const { return {entries_.data(), entries_.size()}; }
   // Appends an entry behind all others, as a decoder needs it. Returns false and changes nothing if
-  // the entry is out of order, or if its numbers are invalid or contradict each other.
+  // the entry is out of order or not valid.
   bool AppendEntry(const Entry& entry);
   bool empty() const { return entries_.empty(); }
   void clear() { entries_.clear(); }

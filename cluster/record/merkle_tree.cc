@@ -10,6 +10,7 @@
 #include "cluster/base/slot.h"
 #include "cluster/record/packed_elements.h"
 #include "cluster/record/pages.h"
+#include "cluster/record/plain_key.h"
 #include "cluster/record/store_key.h"
 #include "storage/check.h"
 
@@ -67,17 +68,19 @@ uint64_t DigestOfLive(Dot element) {
   return live;
 }
 
-uint64_t DigestOfLive(const Container& container) {
+static uint64_t DigestOfLive(const Counter::Entry& entry) {
   constexpr uint64_t kOfCount = 2;
+  if (!entry.IsLive()) return 0;
+  return HashOfFields(kOfCount, {static_cast<uint64_t>(entry.first.actor), entry.first.number,
+                                 entry.total.number, entry.reset.number});
+}
+
+uint64_t DigestOfLive(const Container& container) {
   uint64_t live = 0;
   for (const Version& version : container.versions) live ^= DigestOfLive(version.dot);
   for (const Element& element : container.elements) live ^= DigestOfLive(element.dot);
   const auto add_counts = [&live](const Counter& counter) {
-    for (const Counter::Entry& entry : counter.entries()) {
-      if (!entry.IsLive()) continue;
-      live ^= HashOfFields(kOfCount, {static_cast<uint64_t>(entry.first.actor), entry.first.number,
-                                      entry.total.number, entry.reset.number});
-    }
+    for (const Counter::Entry& entry : counter.entries()) live ^= DigestOfLive(entry);
   };
   add_counts(container.counter);
   for (const ElementCounter& each : container.element_counters) add_counts(each.counter);
@@ -105,6 +108,12 @@ RecordDigest DigestOfRecord(std::string_view store_key, const Container& contain
   if (const OptionalPaging& paging = container.paging)
     live ^= XXH3_64bits(paging->cleared.data(), paging->cleared.size());
   return DigestOfRecord(store_key, live);
+}
+
+RecordDigest DigestOfRecord(std::string_view store_key, const PlainKey& key) {
+  if (key.IsDeleted()) return 0;
+  return DigestOfRecord(store_key, (key.version ? DigestOfLive(key.version->dot) : 0) ^
+                                       (key.count ? DigestOfLive(*key.count) : 0));
 }
 
 RecordDigest DigestOfRecord(std::string_view store_key, uint64_t live) {

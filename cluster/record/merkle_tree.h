@@ -33,6 +33,7 @@ struct PackedElements;
 // record has no draft.
 using RecordDigest = uint64_t;
 RecordDigest DigestOfRecord(std::string_view store_key, const Container& container);
+RecordDigest DigestOfRecord(std::string_view store_key, const PlainKey& key);
 // Returns a digest of the dots of the live versions, elements and counter entries, without the key.
 // If a page is split, the XOR of the digests of its parts is the digest of the page.
 uint64_t DigestOfLive(const Container& container);

@@ -6,6 +6,7 @@
 #include "cluster/base/varint.h"
 #include "cluster/record/container_reader.h"
 #include "cluster/record/record_checksum.h"
+#include "cluster/record/retraction.h"
 
 namespace cartwheel::cluster {
 namespace {
@@ -14,23 +15,16 @@ enum PlainFlags : uint8_t { kHasEarlierWrites = 1, kHasDecision = 2, kHasEarlier
 constexpr int kPlainFlagBits = 3;
 constexpr size_t kMostPlainHead = 1 + 5 * kMaxVarintBytes + sizeof(Hlc) + kExpiryBytes;
 
-bool IsPlainCount(const Container& container, const Context::Interval& writes) {
-  if (container.counter.entries().size() != 1 || container.decision != 0) return false;
-  const Counter::Entry& entry = container.counter.entries()[0];
-  return entry.first == Dot{writes.actor, writes.first} && entry.total.number == writes.last &&
-         entry.reset.number == 0;
+bool IsOnlyCount(const PlainKey& key) {
+  return key.count && key.decision == 0 && key.count->first.number == key.writes.first &&
+         key.count->total.number == key.writes.last && key.count->reset.number == 0;
 }
 
-bool IsPlainValue(const Container& container, const Context::Interval& writes) {
-  if (container.versions.size() != 1 || !container.counter.empty()) return false;
-  const Version& version = container.versions[0];
-  const Dot value_dot = version.value_dot;
-  return version.dot == Dot{writes.actor, writes.last} && version.type == Type::kString &&
-         !version.is_sparse && version.expire_at >= 0 && version.expire_at <= kMaxExpireAt &&
-         (container.decision != 0
-              ? value_dot == Dot{kDeciders, container.decision}
-              : value_dot.actor == writes.actor && value_dot.number >= writes.first &&
-                    value_dot.number <= writes.last);
+bool IsOnlyValue(const PlainKey& key) {
+  const Version& version = *key.version;
+  return !key.count && version.dot.number == key.writes.last && version.expire_at >= 0 &&
+         version.expire_at <= kMaxExpireAt &&
+         key.decision == (version.is_decided() ? version.value_dot.number : 0);
 }
 
 char* PutPlainValue(const Version& version, char* at) {
@@ -54,9 +48,9 @@ uint64_t TakeUpTo(ContainerReader& in, uint64_t most) {
   return number;
 }
 
-void TakePlainValue(ContainerReader& in, const Context::Interval& writes, uint64_t flags,
-                    bool expires, Container& out) {
-  Version& version = out.versions.emplace_back();
+void TakePlainValue(ContainerReader& in, uint64_t flags, bool expires, PlainKey& out) {
+  const Context::Interval& writes = out.writes;
+  Version& version = out.version.emplace();
   version.value_dot = version.dot = {writes.actor, writes.last};
   if ((flags & kHasDecision) != 0) {
     in.Require((flags & kHasEarlierValue) == 0);
@@ -79,16 +73,18 @@ bool PeekHasDecision(std::string_view record) {
   return record.size() < 2 || (record[1] & kHasDecision) != 0;
 }
 
-[[gnu::flatten]] bool EncodePlain(std::string_view store_key, const Container& container,
+bool EncodePlain(std::string_view store_key, const Container& container, ActorTable& actors,
+                 std::string& out) {
+  const auto key = PlainKey::Of(container);
+  return key && EncodePlain(store_key, *key, actors, out);
+}
+
+[[gnu::flatten]] bool EncodePlain(std::string_view store_key, const PlainKey& key,
                                   ActorTable& actors, std::string& out) {
-  if (container.context.intervals().size() != 1 || !container.elements.empty() ||
-      !container.element_counters.empty() || container.paging || container.has_siblings)
-    return false;
-  const Context::Interval& writes = container.context.intervals()[0];
-  const Version* const version = container.versions.empty() ? nullptr : container.versions.data();
-  if (!(version == nullptr ? IsPlainCount(container, writes) : IsPlainValue(container, writes)))
-    return false;
-  int head = kPlainFormat << 4 | (container.own_contiguous ? kOwnContiguous : 0);
+  if (!(key.version ? IsOnlyValue(key) : IsOnlyCount(key))) return false;
+  const Context::Interval& writes = key.writes;
+  const Version* const version = key.version ? &*key.version : nullptr;
+  int head = kPlainFormat << 4 | (key.own_contiguous ? kOwnContiguous : 0);
   uint64_t flags = writes.first != writes.last ? kHasEarlierWrites : 0;
   if (version == nullptr) {
     head |= kHasCounter;
@@ -104,7 +100,7 @@ bool PeekHasDecision(std::string_view record) {
     char* at = PutVarint(writes.last, PutVarint(actor << kPlainFlagBits | flags, begin + 1));
     if (writes.first != writes.last) at = PutVarint(writes.last - writes.first, at);
     if (version != nullptr) return AppendChecksum(store_key, begin, PutPlainValue(*version, at));
-    const Counter::Sums& total = container.counter.entries()[0].total;
+    const Counter::Sums& total = key.count->total;
     return AppendChecksum(store_key, begin, PutVarint(total.taken, PutVarint(total.added, at)));
   });
   return true;
@@ -112,28 +108,28 @@ bool PeekHasDecision(std::string_view record) {
 
 [[gnu::flatten]] std::expected<void, ContainerFault> DecodePlain(std::string_view record,
                                                                  const ActorTable& actors,
-                                                                 Container& out) {
+                                                                 PlainKey& out) {
   ContainerReader in(CoveredBy(record), &actors);
   const uint8_t head = in.Byte();
   const uint64_t flags = in.Varint();
   const auto actor = actors.ActorOf(flags >> kPlainFlagBits);
   if (!actor) in.Fail(ContainerFault::kUnknownActor);
-  Context::Interval writes{.actor = actor.value_or(ActorId{})};
+  Context::Interval& writes = out.writes;
+  writes.actor = actor.value_or(ActorId{});
   writes.first = writes.last = TakeUpTo(in, kMaxDotNumber);
   if ((flags & kHasEarlierWrites) != 0) writes.first -= TakeUpTo(in, writes.last - 1);
-  in.Require(writes.actor != kDeciders && (head & kHasSiblings) == 0 &&
-             out.context.AppendInterval(writes));
+  in.Require(writes.actor != ActorId{} && writes.actor < kRetractions &&
+             (head & kHasSiblings) == 0);
   out.own_contiguous = (head & kOwnContiguous) != 0;
   if ((head & kHasCounter) == 0) {
-    TakePlainValue(in, writes, flags, /*expires=*/(head & kMayBeHidden) != 0, out);
+    TakePlainValue(in, flags, /*expires=*/(head & kMayBeHidden) != 0, out);
   } else {
     const Counter::Sums total{.number = writes.last, .added = in.Varint(), .taken = in.Varint()};
     in.Require((head & kMayBeHidden) == 0 && (flags & (kHasDecision | kHasEarlierValue)) == 0 &&
-               in.rest().empty() &&
-               out.counter.AppendEntry({{writes.actor, writes.first}, total, {}}));
+               in.rest().empty());
+    out.count = Counter::Entry{{writes.actor, writes.first}, total, {}};
   }
   if (in.ok()) return {};
-  out.clear();
   return std::unexpected(in.fault());
 }
 

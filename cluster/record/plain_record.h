@@ -21,8 +21,8 @@
 #include <string_view>
 
 #include "cluster/record/actor_table.h"
-#include "cluster/record/container.h"
 #include "cluster/record/container_codec.h"
+#include "cluster/record/plain_key.h"
 
 namespace cartwheel::cluster {
 
@@ -33,11 +33,13 @@ inline bool PeekIsPlain(std::string_view record) {
 // As PeekMayBeDecided, for a plain record.
 bool PeekHasDecision(std::string_view record);
 
-// As EncodeStored. Returns false, and changes nothing, if the container has no plain form.
+// As EncodeStored. Returns false, and changes nothing, if the key does not have this form.
+bool EncodePlain(std::string_view store_key, const PlainKey& key, ActorTable& actors,
+                 std::string& out);
 bool EncodePlain(std::string_view store_key, const Container& container, ActorTable& actors,
                  std::string& out);
-// As DecodeSound, for a plain record and an empty `out`.
+// As DecodeSound, for a plain record and an empty `out`. After a fault `out` may hold anything.
 std::expected<void, ContainerFault> DecodePlain(std::string_view record, const ActorTable& actors,
-                                                Container& out);
+                                                PlainKey& out);
 
 }  // namespace cartwheel::cluster

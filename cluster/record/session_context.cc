@@ -18,10 +18,6 @@ const Seen* SessionContext::Find(const KeyRef& ref) {
   return &entries_[place].seen;
 }
 
-bool SessionContext::MayKnow(const KeyRef& ref) const {
-  return !places_.empty() && places_.contains(KeyHash()(ref));
-}
-
 // A new entry has the empty key and an empty `seen`. So joining is right for the empty key too.
 [[gnu::flatten]] void SessionContext::Learn(const KeyRef& ref, const Seen& seen) {
   Entry& entry = Take(KeyHash()(ref));

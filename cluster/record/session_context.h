@@ -38,8 +38,6 @@ class SessionContext {
   // Returns what the connection has seen of the key, or nullptr if the key is unknown or forgotten.
   // The pointer is valid until the next Learn. A key that is found becomes the last one used.
   const Seen* Find(const KeyRef& ref);
-  // If this is false, Find would return nullptr.
-  bool MayKnow(const KeyRef& ref) const;
   // Adds `seen` to what the connection has already seen of the key, and makes the key the last one
   // used. Older keys are forgotten if a limit is exceeded.
   void Learn(const KeyRef& ref, const Seen& seen);

@@ -6,6 +6,7 @@
 #include "cluster/record/bloom_filter.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/hyperloglog.h"
+#include "cluster/record/plain_key.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::cluster {
@@ -51,6 +52,30 @@ std::string UnionOfFilters(const Container& container, const Version& winner, in
   return all;
 }
 
+// Returns the value of the version with the counts added. Either may be absent. A counter stores no
+// time of writing, so the present is used.
+Value ValueOf(const Version* version, std::span<const Counter::Entry> counts, int64_t now_ms,
+              std::string& text) {
+  Value value{.bytes = {}, .written_at_ms = now_ms};
+  if (version != nullptr) {
+    value = {.type = version->type,
+             .is_sparse = version->is_sparse,
+             .bytes = version->bytes,
+             .expire_at = version->expire_at,
+             .written_at_ms = version->hlc.unix_ms()};
+  }
+  if (std::ranges::none_of(counts, &Counter::Entry::IsLive)) return value;
+  const std::optional<int64_t> base = version == nullptr ? 0 : IntegerIn(version->bytes);
+  if (!base) return value;
+  char digits[kMostDigits];
+  const char* const end =
+      std::to_chars(digits, std::end(digits), Counter::SumOf(counts, *base)).ptr;
+  text.clear();
+  text.append(digits, static_cast<size_t>(end - digits));
+  value.bytes = text;
+  return value;
+}
+
 }  // namespace
 
 bool HasSiblingsThatUnite(const Container& container, int64_t now_ms) {
@@ -86,30 +111,19 @@ std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std:
   const bool expired = winner == nullptr && !container.versions.empty();
   const bool counts = container.counter.IsLive();
   if (expired || (winner == nullptr && !counts)) return ShownCollection(container, now_ms);
-  Value value;
-  if (winner != nullptr) {
-    value = {.type = winner->type,
-             .is_sparse = winner->is_sparse,
-             .bytes = winner->bytes,
-             .expire_at = winner->expire_at,
-             .written_at_ms = winner->hlc.unix_ms()};
-    if (container.versions.size() > 1 && winner->type == Type::kBloom) {
-      value.bytes = text = UnionOfFilters(container, *winner, now_ms);
-    } else if (versions.size() > 1 && HasSiblingsThatUnite(container, now_ms)) {
-      value.bytes = text = UnionOfSiblings(container, now_ms);
-    }
-    if (!counts) return value;
-  } else {
-    value.written_at_ms = now_ms;  // a counter stores no time of writing, so the present is used
+  Value value = ValueOf(winner, container.counter.entries(), now_ms, text);
+  if (versions.size() > 1 && winner->type == Type::kBloom) {
+    value.bytes = text = UnionOfFilters(container, *winner, now_ms);
+  } else if (versions.size() > 1 && HasSiblingsThatUnite(container, now_ms)) {
+    value.bytes = text = UnionOfSiblings(container, now_ms);
   }
-  const std::optional<int64_t> base = winner == nullptr ? 0 : IntegerIn(winner->bytes);
-  if (!base) return value;
-  char digits[kMostDigits];
-  const char* const end = std::to_chars(digits, std::end(digits), container.counter.Sum(*base)).ptr;
-  text.clear();
-  text.append(digits, static_cast<size_t>(end - digits));
-  value.bytes = text;
   return value;
+}
+
+[[gnu::flatten]] std::optional<Value> ShownValue(const PlainKey& key, int64_t now_ms,
+                                                 std::string& text) {
+  if (key.IsDeleted() || IsExpired(key.expire_at(), now_ms)) return std::nullopt;
+  return ValueOf(key.version ? &*key.version : nullptr, key.entries(), now_ms, text);
 }
 
 bool IsDue(const Container& container, ExpireAt gone_at, int64_t now_ms) {

@@ -32,6 +32,7 @@ bool HasSiblingsThatUnite(const Container& container, int64_t now_ms);
 // bytes are a view into the container's bytes or into `text`. `text` is the buffer for bytes that
 // have to be computed: the digits of a counter, or a union of HyperLogLogs.
 std::optional<Value> ShownValue(const Container& container, int64_t now_ms, std::string& text);
+std::optional<Value> ShownValue(const PlainKey& key, int64_t now_ms, std::string& text);
 
 // Returns the time at which all versions of the key and its collection will have expired, unless
 // the key is written again. Returns kNoExpiry if one of them never expires, or if there are none.

@@ -41,14 +41,14 @@ class AwaitedVersions {
     return awaited == key->second.end() ? Fate{std::nullopt, true} : awaited->fate;
   }
 
-  // Call with each copy that another node brings, and the number of its dots.
-  void Note(std::string_view store_key, const Container& copy, size_t dots) {
+  // Call with the versions of each copy that another node brings, and the number of its dots.
+  void Note(std::string_view store_key, const auto& versions, size_t dots) {
     const auto key = keys_.empty() ? keys_.end() : keys_.find(HashOfKeyIn(store_key));
     if (key == keys_.end()) return;
     for (auto& [time, fate] : key->second) {
       fate.may_be_hidden |= dots > 1;
-      const auto version = std::ranges::find(copy.versions, time, &Version::hlc);
-      if (version != copy.versions.end() && !fate.dot) fate.dot = version->dot;
+      const auto version = std::ranges::find(versions, time, &Version::hlc);
+      if (version != versions.end() && !fate.dot) fate.dot = version->dot;
     }
   }
 

@@ -31,6 +31,26 @@ auto CopyMerger::Watched(const MergeWatcher::Merged& merged, const auto& merge) 
   return result;
 }
 
+// Notes the merge in the feed, unless the key is deleted both before and after it: a client sees no
+// change then. Call it before `merged` is assigned to the record.
+void CopyMerger::NoteMerged(const StoredRecord& record, const auto& merged,
+                            std::span<const Dot> dots, Cause cause) {
+  const bool was_live = record.state == StoredRecord::State::kDamaged || record.IsLive();
+  if (IsPlanted(Mutation::kKeepsRepairsSecret) && cause == Cause::kRepair) return;
+  if (was_live || !merged.IsDeleted()) records_.feed().Note(record.ref(), cause, dots);
+}
+
+// Notes as received only the dots that `brought`, the copy's context, covers. If another dot were
+// noted, its write would look removed here when a later copy brings it.
+void CopyMerger::ReceiveAll(Partition partition, const auto& brought, std::span<const Dot> dots) {
+  if (!records_.ownership().Owns(partition)) return;
+  const ReceivedDots& received = records_.vnodes().Of(partition).received;
+  late_writes_.NoteWrites(partition, dots, received);
+  for (const Dot& dot : dots) {
+    if (brought.Covers(dot) && !received.Has(dot)) records_.vnodes().Receive(partition, dot);
+  }
+}
+
 std::expected<bool, Refusal> CopyMerger::MergeCopy(const KeyRef& ref, const Container& copy,
                                                    std::span<const Dot> dots, int64_t now_ms,
                                                    Cause cause, const Floor& floor) {
@@ -47,26 +67,32 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   ObserveClocks(copy, now_ms);
   StoredRecord& record = record_;
   records_.Name(record, ref);
-  awaited_versions_.Note(record.store_key, copy, dots.size());
-  records_.LoadToChange(record);
-  if (record.state == StoredRecord::State::kDamaged) DropDamaged(record);
-  if (record.state == StoredRecord::State::kDamaged) return std::unexpected(Refusal::kFailed);
+  awaited_versions_.Note(record.store_key, copy.versions, dots.size());
   const Partition partition = record.partition();
   const bool behind = records_.vnodes().IsBehind(partition, copy.context) ||
                       std::ranges::any_of(dots, [&](Dot dot) {
                         return records_.vnodes().IsBehind(partition, dot);
                       });
   if (behind) records_.RotateAll();
-  ObserveTerm(partition, copy);
+  records_.trees().PrefetchLeaf(partition, record.store_key);
+  records_.LoadPacked(record);
+  const bool replaces = !records_.ownership().alone && records_.ownership().Owns(partition) &&
+                        Replaces(copy, record.container, records_.vnodes().Of(partition).received);
+  if (!replaces || late_writes_.Watches(partition)) records_.Unpack(record);
+  records_.PrepareToChange(record);
+  const bool is_damaged = record.state == StoredRecord::State::kDamaged;
+  if (is_damaged) DropDamaged(record);
+  if (record.state == StoredRecord::State::kDamaged) return std::unexpected(Refusal::kFailed);
+  ObserveTerm(partition, copy.decision);
   NoteLateWrites(record, copy);
-  if (!records_.ownership().alone && records_.ownership().Owns(partition) &&
-      Replaces(copy, record.container, records_.vnodes().Of(partition).received)) {
+  if (replaces && !is_damaged) {
     ReceiveAll(partition, copy.context, dots);
     NoteMerged(record, copy, dots, cause);
-    record.container.versions = copy.versions;
-    record.container.counter = copy.counter;
-    record.container.context = copy.context;
-    record.container.decision = copy.decision;
+    const bool own_contiguous = record.container.own_contiguous;
+    record.has_lost_all_items = !record.packed.empty() || !record.container.elements.empty();
+    record.packed.clear();
+    record.container = copy;
+    record.container.own_contiguous = own_contiguous;
     records_.Save(record, now_ms);
     return true;
   }
@@ -90,6 +116,32 @@ std::expected<bool, Refusal> CopyMerger::MergeUnwatched(const KeyRef& ref, const
   } else {
     records_.Save(record, now_ms);
   }
+  return true;
+}
+
+bool CopyMerger::StorePlain(const KeyRef& ref, const PlainKey& copy, std::span<const Dot> dots,
+                            int64_t now_ms) {
+  if (refuses_values_ || records_.ownership().alone || TakesNoCopy(ref)) return false;
+  StoredRecord& record = record_;
+  records_.Name(record, ref);
+  const Partition partition = record.partition();
+  if (!records_.ownership().Owns(partition) || late_writes_.Watches(partition) ||
+      records_.vnodes().IsBehind(partition, Dot{copy.writes.actor, copy.writes.last}) ||
+      !std::ranges::all_of(dots, [&copy](Dot dot) { return copy.Covers(dot); }))
+    return false;
+  records_.LoadCheaply(record);
+  if (!record.plain || !Replaces(copy, *record.plain, records_.vnodes().Of(partition).received))
+    return false;
+  if (copy.version) clock_.Observe(copy.version->hlc, now_ms);
+  awaited_versions_.Note(record.store_key, copy.versions(), dots.size());
+  ObserveTerm(partition, copy.decision);
+  ReceiveAll(partition, copy, dots);
+  NoteMerged(record, copy, dots, Cause::kCopy);
+  records_.PrepareToChange(record);
+  const bool own_contiguous = record.plain->own_contiguous;
+  *record.plain = copy;
+  record.plain->own_contiguous = own_contiguous;
+  records_.Save(record, now_ms);
   return true;
 }
 
@@ -144,7 +196,7 @@ bool CopyMerger::MakeInPlace(const KeyRef& ref, const Container& changed, const 
   Context brought;
   ForEachPart(changed, [&](const Container& part) {
     ObserveClocks(part, now_ms);
-    ObserveTerm(partition, part);
+    ObserveTerm(partition, part.decision);
     if (changed.paging) brought.Join(part.context);
   });
   ReceiveAll(partition, changed.paging ? brought : changed.context, dots);
@@ -183,13 +235,13 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::ReconcileUnwatched(
   ObserveClocks(theirs, now_ms);
   StoredRecord& record = record_;
   records_.Name(record, ref);
-  awaited_versions_.Note(record.store_key, theirs, SIZE_MAX);
+  awaited_versions_.Note(record.store_key, theirs.versions, SIZE_MAX);
   const Partition partition = record.partition();
   if (records_.vnodes().IsBehind(partition, theirs.context)) {
     records_.RotateAll();
     return std::unexpected(Refusal::kRebuilding);
   }
-  ObserveTerm(partition, theirs);
+  ObserveTerm(partition, theirs.decision);
   records_.LoadToChange(record);
   if (record.state == StoredRecord::State::kDamaged) pages_.Adopt(record);
   NoteLateWrites(record, theirs);
@@ -313,16 +365,6 @@ std::expected<CopyMerger::Reconciled, Refusal> CopyMerger::MergePaged(
                     .equal = !merged->is_cut_otherwise};
 }
 
-// Notes the merge in the feed, unless the key is deleted both before and after it: a client sees no
-// change then. Call it before `merged` is assigned to the record.
-void CopyMerger::NoteMerged(const StoredRecord& record, const Container& merged,
-                            std::span<const Dot> dots, Cause cause) {
-  const bool was_live =
-      record.state == StoredRecord::State::kDamaged || !record.container.IsDeleted();
-  if (IsPlanted(Mutation::kKeepsRepairsSecret) && cause == Cause::kRepair) return;
-  if (was_live || !merged.IsDeleted()) records_.feed().Note(record.ref(), cause, dots);
-}
-
 // Erases a damaged record, or makes it an empty root if it has pages, and loads it again. That is
 // safe at an owner in a cluster: the damage makes the partition rebuild, so the other owners bring
 // back what the record had. On any other node the function does nothing.
@@ -355,9 +397,9 @@ void CopyMerger::ObserveClocks(const Container& copy, int64_t now_ms) {
 
 // Notes the term of the copy's last decision as promised. If that term is later than the one under
 // which this node coordinates, the node has to get a new term before it decides again.
-void CopyMerger::ObserveTerm(Partition partition, const Container& copy) {
-  if (copy.decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
-  promises_.Promise(partition, TermOf(copy.decision));
+void CopyMerger::ObserveTerm(Partition partition, DecisionNumber decision) {
+  if (decision == 0 || IsPlanted(Mutation::kIgnoresLaterTerms)) return;
+  promises_.Promise(partition, TermOf(decision));
 }
 
 // If either side is a large collection, the PageMerger does this for the root and for each page.
@@ -366,18 +408,6 @@ void CopyMerger::NoteLateWrites(const StoredRecord& record, const Container& the
   if (!late_writes_.Watches(partition) || theirs.paging || record.container.paging) return;
   late_writes_.NoteMerge(partition, theirs, record.container,
                          records_.vnodes().Of(partition).received);
-}
-
-// Notes as received only the dots that `brought`, the copy's context, covers. If another dot were
-// noted, its write would look removed here when a later copy brings it.
-void CopyMerger::ReceiveAll(Partition partition, const Context& brought,
-                            std::span<const Dot> dots) {
-  if (!records_.ownership().Owns(partition)) return;
-  const ReceivedDots& received = records_.vnodes().Of(partition).received;
-  late_writes_.NoteWrites(partition, dots, received);
-  for (const Dot& dot : dots) {
-    if (brought.Covers(dot) && !received.Has(dot)) records_.vnodes().Receive(partition, dot);
-  }
 }
 
 void CopyMerger::OnCommit() {

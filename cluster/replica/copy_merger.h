@@ -72,6 +72,10 @@ class CopyMerger {
   std::expected<bool, Refusal> MergeCopy(const KeyRef& ref, const Container& copy,
                                          std::span<const Dot> dots, int64_t now_ms,
                                          Cause cause = Cause::kCopy, const Floor& floor = {});
+  // Stores a copy that replaces the record here (apply.h), with the same result as MergeCopy. The
+  // watcher is not told. Returns false, and changes nothing, if the copy needs MergeCopy.
+  bool StorePlain(const KeyRef& ref, const PlainKey& copy, std::span<const Dot> dots,
+                  int64_t now_ms);
   // Builds the whole copy from a delta and the record here. Returns nullopt if the record here is
   // not the one on which the delta was made.
   std::optional<OwnedContainer> WholeCopyOf(const KeyRef& ref, const Container& changed,
@@ -143,14 +147,14 @@ class CopyMerger {
   std::expected<Reconciled, Refusal> MergePaged(StoredRecord& record, const Container& theirs,
                                                 std::span<const Dot> dots, std::optional<Gone> gone,
                                                 int64_t now_ms, NodeId from, Cause cause);
-  void NoteMerged(const StoredRecord& record, const Container& merged, std::span<const Dot> dots,
+  void NoteMerged(const StoredRecord& record, const auto& merged, std::span<const Dot> dots,
                   Cause cause);
   void DropDamaged(StoredRecord& record);
   void LookForLoss(const StoredRecord& record, const Container& theirs, int64_t now_ms);
   void ObserveClocks(const Container& copy, int64_t now_ms);
-  void ObserveTerm(Partition partition, const Container& copy);
+  void ObserveTerm(Partition partition, DecisionNumber decision);
   void NoteLateWrites(const StoredRecord& record, const Container& theirs);
-  void ReceiveAll(Partition partition, const Context& brought, std::span<const Dot> dots);
+  void ReceiveAll(Partition partition, const auto& brought, std::span<const Dot> dots);
 
   RecordStore& records_;
   PageStore& pages_;

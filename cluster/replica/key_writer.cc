@@ -45,7 +45,11 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   if (change.kind() == Kind::kExpire && !before.type) return;
   effect_.delta.clear();
   if (before.is_damaged) pages_.Adopt(record_);
-  if (change.kind() == Kind::kElements && change.elements().is_unseen()) {
+  const bool is_written = record_.plain && WritePlain(change, before.type.has_value());
+  if (!is_written) record_.Expand();
+  if (is_written) {
+    effect_.is_visible |= before.type || change.kind() != Kind::kDelete;
+  } else if (change.kind() == Kind::kElements && change.elements().is_unseen()) {
     WriteDraft(change.elements());
   } else if ((change.kind() == Kind::kSplice || change.kind() == Kind::kExpire) &&
              SplicesInPlace(change, before)) {
@@ -82,8 +86,54 @@ void KeyWriter::Make(const Change& change, const Before& before) {
   } else {
     effect_.pages.assign(1, PageRange{});
   }
-  effect_.seen.Assign(record_.container);
+  record_.plain ? effect_.seen.Assign(*record_.plain) : effect_.seen.Assign(record_.container);
   if (effect_.seen.in_pages && !minted().empty()) effect_.seen.in_pages = minted().back();
+}
+
+// Does to a plain record what WriteRecord does to its container. Returns false, and changes
+// nothing, if the key would not stay plain, or if the write has more to do, such as a delta or a
+// retraction.
+bool KeyWriter::WritePlain(const Change& change, bool is_shown) {
+  using Kind = Change::Kind;
+  PlainKey& key = *record_.plain;
+  const Partition partition = record_.partition();
+  const Vnode& vnode = records_.vnodes().Of(partition);
+  if (options_.seen != nullptr || options_.rivals != Rivals::kNone ||
+      !key.TakesWritesAfter({vnode.actor, vnode.counter}))
+    return false;
+  const size_t longest = 4 * pages_.page_bytes();
+  switch (change.kind()) {
+    case Kind::kPut:
+      if (change.type() != Type::kString || change.is_sparse() || change.bytes().size() > longest ||
+          IsExpired(change.expire_at(), options_.now_ms))
+        return false;
+      key.DiscardAll();
+      key.Put(NewValue(Type::kString, change.bytes(), /*is_sparse=*/false, change.expire_at()));
+      key.decision = std::max(key.decision, decision());
+      break;
+    case Kind::kExpire:
+      if (record_.bytes > longest || IsExpired(change.expire_at(), options_.now_ms)) return false;
+      key.Put(WithExpiry(key.version ? &*key.version : nullptr, items_.Mint(partition),
+                         change.expire_at()));
+      break;
+    case Kind::kAdd:
+      if (!is_shown) key.DiscardAll();
+      key.Increment(items_.Mint(partition), change.delta());
+      break;
+    case Kind::kDelete:
+      if (key.IsDeleted()) return false;
+      if (is_alone()) return key.DiscardAll(), records_.Erase(record_), true;
+      if (key.version) key.decision = std::max(key.decision, decision());
+      key.DiscardAll();
+      key.NoteWrite(items_.Mint(partition));
+      break;
+    default: return false;
+  }
+  wrote_root_ = true;
+  effect_.copy.clear();
+  if (!is_alone()) EncodeToMessage(key, effect_.copy);
+  records_.Save(record_, options_.now_ms);
+  return true;
 }
 
 // Decides whether the change must keep the key's expired data as a hidden earlier era (eras.h), and
@@ -280,17 +330,33 @@ void KeyWriter::Supersede(const Seen* seen) {
     NoteDeletion(container, Mint());
 }
 
-void KeyWriter::PutValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at) {
+Version KeyWriter::NewValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at) {
   const Dot dot = Mint();
   const DecisionNumber number = decision();
-  if (number != 0) NoteDecision(record_.container, number);
-  Put(record_.container, {.dot = dot,
-                          .value_dot = number == 0 ? dot : Dot{kDeciders, number},
-                          .hlc = TimeOfWrite(),
-                          .type = type,
-                          .is_sparse = is_sparse,
-                          .expire_at = expire_at,
-                          .bytes = bytes});
+  return {.dot = dot,
+          .value_dot = number == 0 ? dot : Dot{kDeciders, number},
+          .hlc = TimeOfWrite(),
+          .type = type,
+          .is_sparse = is_sparse,
+          .expire_at = expire_at,
+          .bytes = bytes};
+}
+
+void KeyWriter::PutValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at) {
+  const Version version = NewValue(type, bytes, is_sparse, expire_at);
+  if (version.is_decided()) NoteDecision(record_.container, version.value_dot.number);
+  Put(record_.container, version);
+}
+
+// Returns the version that takes the place of `shown`. If that is nullptr, the key has only
+// increments, and the value "0" carries the expiry.
+Version KeyWriter::WithExpiry(const Version* shown, Dot dot, ExpireAt expire_at) {
+  Version moved = shown != nullptr
+                      ? *shown
+                      : Version{.dot = {}, .value_dot = dot, .hlc = TimeOfWrite(), .bytes = "0"};
+  moved.dot = dot;
+  moved.expire_at = expire_at;
+  return moved;
 }
 
 // Changes the expiry of a string. The version that is shown is replaced by one with a new dot, but
@@ -300,18 +366,11 @@ void KeyWriter::MoveExpiryOfWinner(ExpireAt expire_at) {
   Container& container = record_.container;
   if (HasSiblingsThatUnite(container, options_.now_ms)) return MoveExpiryOfAll(expire_at);
   const Dot dot = Mint();
-  Version moved;
-  const int64_t now_ms = std::max(options_.now_ms, Eras(container).expired_at() + 1);
-  if (const Version* winner = Winner(container, now_ms); winner != nullptr) {
-    moved = *winner;
+  const Version* const winner =
+      Winner(container, std::max(options_.now_ms, Eras(container).expired_at() + 1));
+  const Version moved = WithExpiry(winner, dot, expire_at);
+  if (winner != nullptr)
     container.versions.erase(container.versions.begin() + (winner - container.versions.data()));
-  } else {  // the key has only increments, so store the value "0" to carry the expiry
-    moved.value_dot = dot;
-    moved.hlc = TimeOfWrite();
-    moved.bytes = "0";
-  }
-  moved.dot = dot;
-  moved.expire_at = expire_at;
   Put(container, moved);
 }
 
@@ -359,7 +418,7 @@ void KeyWriter::ChangeElements(const ElementsChange& change) {
   }
   if (!SendsInPlace(change)) {
     Copy();
-    if (!is_alone()) MakeDelta(container, change);
+    if (!is_alone() && IsWorthDelta(change)) MakeDelta(container, change);
   }
   records_.Save(record_, options_.now_ms);
 }
@@ -492,14 +551,16 @@ void KeyWriter::CopyPaged(const ElementsChange* change) {
   effect_.copy.clear();
   EncodeToMessage(copy, effect_.copy);
   if (change != nullptr && !wrote_root_ && copy.paging->pages.size() == 1 && large.drafts.empty() &&
-      !items_.has_joined())
+      !items_.has_joined() && IsWorthDelta(*change))
     MakeDelta(std::move(copy), *change);
 }
 
+bool KeyWriter::IsWorthDelta(const ElementsChange& change) const {
+  return !change.replaces && change.expire_at == kNoExpiry && !spares_hidden_ &&
+         effect_.copy.size() >= pages_.page_bytes() / 8;
+}
+
 void KeyWriter::MakeDelta(Container copy, const ElementsChange& change) {
-  if (change.replaces || change.expire_at != kNoExpiry || spares_hidden_ ||
-      effect_.copy.size() < pages_.page_bytes() / 8)
-    return;
   KeepChanged(copy.paging ? copy.paging->pages[0].container : copy, change, minted().front());
   AppendDelta(copy,
               {.digest = DigestOfCopy(effect_.copy),

@@ -28,6 +28,7 @@ class KeyWriter {
   void Make(const Change& change, const Before& before);
 
  private:
+  bool WritePlain(const Change& change, bool is_shown);
   void FollowEra(const Change& change, const Before& before);
   bool MarkChunksAsDecided(const Change& change, const Before& before);
   void RetractAll(const Seen* seen, bool vanishes = false);
@@ -35,6 +36,8 @@ class KeyWriter {
   bool SplicesInPlace(const Change& change, const Before& before);
   void Delete();
   void Supersede(const Seen* seen);
+  Version NewValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at);
+  Version WithExpiry(const Version* shown, Dot dot, ExpireAt expire_at);
   void PutValue(Type type, std::string_view bytes, bool is_sparse, ExpireAt expire_at);
   void MoveExpiryOfWinner(ExpireAt expire_at);
   void MoveExpiryOfAll(ExpireAt expire_at);
@@ -47,6 +50,7 @@ class KeyWriter {
   void SendWhole();
   void Copy();
   void CopyPaged(const ElementsChange* change);
+  bool IsWorthDelta(const ElementsChange& change) const;
   void MakeDelta(Container copy, const ElementsChange& change);
   void MakeDelta(const Version& before);
 

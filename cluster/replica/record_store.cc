@@ -25,8 +25,16 @@ namespace {
 
 using storage::Keyspace;
 
+// Of Keyspace::kMeta. It is there, without a value, if no earlier release has begun the store.
+constexpr std::string_view kBegunEmptyKey = "begun";
+
 bool IsKeyOfClients(const StoredRecord& record) {
   return !record.is_page() && !record.is_block_record();
+}
+
+ExpireAt GoneAtOf(const StoredRecord& record) {
+  if (record.plain) return record.plain->expire_at();
+  return record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
 }
 
 ExpireAt FieldsDueOf(const StoredRecord& record) {
@@ -71,7 +79,13 @@ RecordStore::RecordStore(storage::Engine& engine, const DatabaseCounts& counts, 
       counts_(counts),
       committed_counts_(counts),
       has_new_formats_(
-          engine.Get(Keyspace::kMeta, kCountsKey).value_or("").starts_with(kCountsOfNewFormats)) {}
+          engine.Get(Keyspace::kMeta, kCountsKey).value_or("").starts_with(kCountsOfNewFormats)),
+      was_begun_empty_(engine.Get(Keyspace::kMeta, kBegunEmptyKey).has_value()) {}
+
+void RecordStore::NoteIsNew() {
+  if (!std::exchange(was_begun_empty_, true))
+    engine_->PutRemains(Keyspace::kMeta, kBegunEmptyKey, "");
+}
 
 bool RecordStore::IsComplete(Partition partition) const {
   return ownership_.alone || !ownership_.Owns(partition) || !vnodes_.IsRebuilding(partition) ||
@@ -139,7 +153,22 @@ void RecordStore::EraseMisnamed(const StoredRecord& record) {
   }
 }
 
-void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
+inline std::expected<void, ContainerFault> RecordStore::Decode(const storage::Engine::Found& stored,
+                                                               StoredRecord& record,
+                                                               PackedElements* packed,
+                                                               bool may_be_plain) {
+  const ActorTable& actors = vnodes_.ActorsOf(record.partition());
+  const bool is_sound = stored.is_sound || HasRightChecksum(record.store_key, stored.value);
+  if (may_be_plain && is_sound && PeekHasNoItems(stored.value)) {
+    if (!record.plain) record.container.clear();
+    if (DecodeSound(stored.value, actors, record.plain.emplace())) return {};
+  }
+  record.plain.reset();
+  return is_sound ? DecodeSound(stored.value, actors, record.container, packed)
+                  : DecodeStored(record.store_key, stored.value, actors, record.container, packed);
+}
+
+void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed, bool may_be_plain) {
   record.packed.clear();
   const auto stored = Find(record.store_key);
   record.digest = 0;
@@ -152,15 +181,13 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
     if (record.state == StoredRecord::State::kDamaged) record.fault = ContainerFault::kChecksum;
     record.counted = false;
     record.bytes = 0;
-    record.container.clear();
+    if (!record.plain) record.container.clear();
+    const bool is_plain = may_be_plain && record.state == StoredRecord::State::kAbsent;
+    is_plain ? void(record.plain.emplace()) : record.plain.reset();
     return;
   }
   record.bytes = record.store_key.size() + stored->value.size();
-  const ActorTable& actors = vnodes_.ActorsOf(record.partition());
-  const auto decoded =
-      stored->is_sound
-          ? DecodeSound(stored->value, actors, record.container, packed)
-          : DecodeStored(record.store_key, stored->value, actors, record.container, packed);
+  const auto decoded = Decode(*stored, record, packed, may_be_plain);
   if (!decoded) {
     record.state = StoredRecord::State::kDamaged;
     record.fault = decoded.error();
@@ -170,9 +197,9 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed) {
   }
   if (!stored->is_sound) engine_->NoteSound(Keyspace::kData, record.store_key);
   record.state = StoredRecord::State::kSound;
-  record.is_tombstone = record.packed.empty() && record.container.IsDeleted();
+  record.is_tombstone = !record.IsLive();
   record.counted = IsKeyOfClients(record) && !record.is_tombstone;
-  record.gone_at = record.packed.empty() ? GoneAt(record.container) : record.packed.expire_at;
+  record.gone_at = GoneAtOf(record);
   record.fields_due = FieldsDueOf(record);
 }
 
@@ -207,6 +234,7 @@ void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
 }
 
 RecordDigest RecordStore::DigestNow(const StoredRecord& record) {
+  if (record.plain) return DigestOfRecord(record.store_key, *record.plain);
   const Container& container = record.container;
   if (record.packed.empty()) return DigestOfRecord(record.store_key, container);
   const uint64_t of_counters = container.element_counters.empty() ? 0 : DigestOfLive(container);
@@ -265,8 +293,8 @@ void RecordStore::EditExpiry(StoredRecord& record, const Element* expiry) {
 size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   TellWatcher(record.store_key);
   open_keys_.BeforeChange(*engine_, record.store_key);
-  const bool is_packed = !record.packed.empty();
-  if (!is_packed) DropExpired(record.container, now_ms);
+  if (record.plain && IsExpired(record.plain->expire_at(), now_ms)) record.Expand();
+  if (!record.plain && record.packed.empty()) DropExpired(record.container, now_ms);
   if (const Elements& elements = record.container.elements; !elements.empty())
     NoteFormats({elements.data(), elements.size()});
   const Partition partition = record.partition();
@@ -275,11 +303,13 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   // The digests of pages are in their directory.
   if (record.is_edited() && !ownership_.alone && !record.is_page())
     live_digest_cache_.Note(record.packed, record.container.context, record.live);
-  const bool is_live = is_packed || !record.container.IsDeleted();
+  const bool is_live = record.IsLive();
+  const ExpireAt gone_at = GoneAtOf(record);
   const size_t bytes = NoteSaved(record, is_live, bytes_.size());
   EraseMisnamed(record);
   Put(record, is_live);
-  GiveBackLarge(bytes_);  // the copies for other nodes are yet to be made
+  MoveExpiry(record, gone_at);  // after the record, so that the entry takes little memory
+  GiveBackLarge(bytes_);        // the copies for other nodes are yet to be made
   return bytes;
 }
 
@@ -289,9 +319,11 @@ void RecordStore::Encode(const StoredRecord& record) {
   ActorTable& actors = vnodes_.ActorsOf(record.partition());
   if (!record.packed.empty())
     return EncodeStored(record.store_key, record.container, record.packed, actors, bytes_);
-  const bool may_be_plain = are_members_exact_ && (has_new_formats_ || is_new_);
-  if (may_be_plain && EncodePlain(record.store_key, record.container, actors, bytes_))
+  if (are_members_exact_ && (has_new_formats_ || was_begun_empty_) &&
+      (record.plain ? EncodePlain(record.store_key, *record.plain, actors, bytes_)
+                    : EncodePlain(record.store_key, record.container, actors, bytes_)))
     return NoteNewFormat();
+  if (record.plain) return EncodeStored(record.store_key, *record.plain, actors, bytes_);
   EncodeStored(record.store_key, record.container, actors, bytes_,
                record.base ? &*record.base : nullptr);
 }
@@ -313,28 +345,29 @@ void RecordStore::SaveSpliced(StoredRecord& record, std::span<const storage::Spl
     open_keys_.BeforeChange(*engine_, record.store_key, &splicing);
     engine_->Splice(Keyspace::kData, record.store_key, splicing);
     NoteSaved(record, /*is_live=*/true, splicing.SizeAfter());
-    return;
+  } else {
+    open_keys_.BeforeChange(*engine_, record.store_key);
+    EncodeSpliced(value, splices, head, bytes_);
+    engine_->Edit(Keyspace::kData, record.store_key, bytes_);
+    NoteSaved(record, /*is_live=*/true, bytes_.size());
   }
-  open_keys_.BeforeChange(*engine_, record.store_key);
-  EncodeSpliced(value, splices, head, bytes_);
-  engine_->Edit(Keyspace::kData, record.store_key, bytes_);
-  NoteSaved(record, /*is_live=*/true, bytes_.size());
+  MoveExpiry(record, GoneAtOf(record));
 }
 
-// Updates what depends on a record that is written, and returns the same as Save. It reads the
-// names of items, so it comes before the write ends their validity.
+// Updates what depends on a record that is written, but for its expiry, and returns the same as
+// Save. It reads the names of items, so it comes before the write ends their validity.
 size_t RecordStore::NoteSaved(StoredRecord& record, bool is_live, size_t record_bytes) {
   const Partition partition = record.partition();
   const bool is_packed = !record.packed.empty();
   vnodes_.NoteActors(partition);
-  MoveExpiry(record, is_packed ? record.packed.expire_at : GoneAt(record.container));
   const ExpireAt fields_due = FieldsDueOf(record);
   MoveFieldsDue(record, fields_due);
   record.fields_due = fields_due;
   const bool counted = is_live && IsKeyOfClients(record);
   if (record.is_block_record()) block_records_.Note(record.key(), is_live);
-  if (is_packed ? HasResetEntry(record.container.element_counters)
-                : Tombstones::HasAny(record.container))
+  if (record.plain ? !is_live
+      : is_packed  ? HasResetEntry(record.container.element_counters)
+                   : Tombstones::HasAny(record.container))
     tombstones_.Note(partition, record.store_key);
   losses_.OnReplaced(partition, record.store_key);
   const size_t bytes = record.store_key.size() + record_bytes;
@@ -359,7 +392,8 @@ void RecordStore::CountBytes(Partition partition, size_t bytes, bool is_tombston
 void RecordStore::Put(const StoredRecord& record, bool is_live) {
   constexpr size_t kEditedCollection = 256;
   constexpr size_t kEditedString = 4096;
-  const bool has_string = !record.container.versions.empty();
+  const bool has_string =
+      record.plain ? record.plain->version.has_value() : !record.container.versions.empty();
   constexpr size_t kEditedHyperLogLog = 192;
   // The most bytes that come before the value in a record with one version.
   constexpr size_t kBeforeValue = 64;

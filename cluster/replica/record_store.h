@@ -19,6 +19,7 @@
 #include "cluster/record/container_codec.h"
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/packed_elements.h"
+#include "cluster/record/plain_key.h"
 #include "cluster/record/store_key.h"
 #include "cluster/replica/block_records.h"
 #include "cluster/replica/change_feed.h"
@@ -62,6 +63,8 @@ struct StoredRecord {
   // The items of a collection, still in their stored encoding ("packed"). This is empty if the
   // items were decoded into `container`, which has their counters in either case.
   PackedElements packed;
+  // Only RecordStore::LoadCheaply sets this. It then stands for `container`, which is empty.
+  std::optional<PlainKey> plain;
 
   // The next fields describe the record as it was when it was loaded.
   State state = State::kAbsent;
@@ -99,6 +102,16 @@ struct StoredRecord {
   std::string_view key() const;
   KeyRef ref() const { return {database(), key()}; }
 
+  // Whether the key exists as the record is now, even if it has expired.
+  bool IsLive() const {
+    return plain ? !plain->IsDeleted() : !packed.empty() || !container.IsDeleted();
+  }
+  // Moves `plain`, if it is set, into `container`.
+  void Expand() {
+    if (plain) plain->ExpandTo(container);
+    plain.reset();
+  }
+
   // Returns the digest with which a delta that is made in place names the items (delta.h), or
   // nullopt if no such delta can be made on this record. Call PrepareToChange first.
   std::optional<uint64_t> DigestForDelta() const;
@@ -130,6 +143,8 @@ class RecordStore {
   void Load(StoredRecord& record) { LoadAs(record, nullptr); }
   // As Load, but leaves the items of a collection in `record.packed` if they need no decoding.
   void LoadPacked(StoredRecord& record) { LoadAs(record, &record.packed); }
+  // As LoadPacked, but uses `record.plain` if that can stand for the record, or for its absence.
+  void LoadCheaply(StoredRecord& record) { LoadAs(record, &record.packed, /*may_be_plain=*/true); }
   // Decodes the packed items, if there are any, into `record.container`. If their bytes are
   // damaged, the record's state becomes kDamaged.
   void Unpack(StoredRecord& record) {
@@ -137,7 +152,7 @@ class RecordStore {
   }
   // As Load, for a record that is going to change.
   void LoadToChange(StoredRecord& record);
-  // Call this after Load or LoadPacked, before the record is changed. It computes the digests that
+  // Call this after any other load, before the record is changed. It computes the digests that
   // Save needs. `live` is DigestOfLive of the packed items, or 0 if the caller does not know it.
   void PrepareToChange(StoredRecord& record, uint64_t live = 0);
   // Loads, for changing, the record that an entry of the expiry index names. Returns false if the
@@ -199,7 +214,7 @@ class RecordStore {
   // Call this when the store gets something of new_formats.h that is no element.
   void NoteNewFormat() { counts_due_ |= !std::exchange(has_new_formats_, true); }
   // Call this for a store that was empty. Release 0.4 need not be able to open it again.
-  void NoteIsNew() { is_new_ = true; }
+  void NoteIsNew();
   // Whether all members speak kExactProtocol. Until then no record gets a new format.
   bool are_members_exact() const { return are_members_exact_; }
   void SetMembersExact(bool are_exact) { are_members_exact_ = are_exact; }
@@ -267,7 +282,10 @@ class RecordStore {
   }
   bool MayBeLost(std::string_view store_key, const storage::Neighbours& neighbours);
   void EraseMisnamed(const StoredRecord& record);
-  void LoadAs(StoredRecord& record, PackedElements* packed);
+  void LoadAs(StoredRecord& record, PackedElements* packed, bool may_be_plain = false);
+  std::expected<void, ContainerFault> Decode(const storage::Engine::Found& stored,
+                                             StoredRecord& record, PackedElements* packed,
+                                             bool may_be_plain);
   void UnpackItems(StoredRecord& record);
   static RecordDigest DigestNow(const StoredRecord& record);
   void Encode(const StoredRecord& record);
@@ -301,7 +319,7 @@ class RecordStore {
   // no stored counts looks damaged at the next start, even if all its records are tombstones.
   bool counts_due_ = false;
   bool has_new_formats_;  // see new_formats.h
-  bool is_new_ = false;
+  bool was_begun_empty_;  // see NoteIsNew
   bool are_members_exact_ = true;
   int64_t clock_lag_ms_ = 0;
 

@@ -106,9 +106,9 @@ bool Replica::IsEmpty() const {
 
 // ---- reading
 
-void Replica::LoadPacked(const KeyRef& ref, StoredRecord& record) {
+void Replica::LoadCheaply(const KeyRef& ref, StoredRecord& record) {
   records_->Name(record, ref);
-  records_->LoadPacked(record);
+  records_->LoadCheaply(record);
 }
 
 Replica::Shown Replica::Look(Loaded& loaded, int64_t now_ms) {
@@ -122,7 +122,8 @@ Replica::Shown Replica::Look(Loaded& loaded, int64_t now_ms) {
         .type = packed.type(), .bytes = {}, .expire_at = packed.expire_at, .written_at_ms = now_ms};
   }
   if (record.container.versions.size() > 1) ListHeads(record.container, now_ms, loaded.siblings);
-  auto value = ShownValue(record.container, now_ms, text_);
+  auto value = record.plain ? ShownValue(*record.plain, now_ms, text_)
+                            : ShownValue(record.container, now_ms, text_);
   if (value && value->bytes.data() == text_.data()) value->bytes = texts_.emplace_back(text_);
   if (record.container.paging && value && value->type == Type::kBloom) [[unlikely]]
     UniteWithChunks(record, now_ms, *value);
@@ -139,7 +140,7 @@ void Replica::UniteWithChunks(const StoredRecord& root, int64_t now_ms, Value& f
 }
 
 Replica::Shown Replica::Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Items items) {
-  LoadPacked(ref, out.record);
+  LoadCheaply(ref, out.record);
   if (items == Items::kUnpacked) records_->Unpack(out.record);
   return out.shown = Look(out, now_ms);
 }
@@ -147,10 +148,10 @@ Replica::Shown Replica::Load(const KeyRef& ref, int64_t now_ms, Loaded& out, Ite
 std::expected<const Container*, ContainerFault> Replica::LoadContainer(const KeyRef& ref,
                                                                        Loaded& out) {
   StoredRecord& record = out.record;
-  LoadPacked(ref, record);
+  LoadCheaply(ref, record);
   records_->Unpack(record);
   if (record.state == StoredRecord::State::kDamaged) return std::unexpected(record.fault);
-  return &record.container;
+  return &out.container();
 }
 
 size_t Replica::RecordBytes(const KeyRef& ref) {
@@ -172,7 +173,7 @@ bool Replica::IsDamaged(const KeyRef& ref) {
   const auto found = records_->Find(StoreKeyOf(ref));
   if (!found) return found.error() == StoredRecord::State::kDamaged;
   if (found->is_sound) return false;
-  LoadPacked(ref, loaded_.record);
+  LoadCheaply(ref, loaded_.record);
   return loaded_.record.state == StoredRecord::State::kDamaged;
 }
 
@@ -183,8 +184,8 @@ bool Replica::MayExpire(const KeyRef& ref) {
 
 bool Replica::IsDue(const KeyRef& ref, int64_t now_ms) {
   if (records_->counts()[ref.database].expires == 0 || !MayExpire(ref)) return false;
-  LoadPacked(ref, loaded_.record);
-  return cluster::IsDue(loaded_.container(), loaded_.record.gone_at, now_ms);
+  LoadCheaply(ref, loaded_.record);
+  return loaded_.IsDue(now_ms);
 }
 
 bool Replica::EncodeCopy(const KeyRef& ref, const PageRanges& pages, std::string& out) {
@@ -225,7 +226,7 @@ void Replica::Write(const KeyRef& ref, std::span<const Change> changes, const Wr
     const Kind kind = change.kind();
     if (kind == Kind::kNone) continue;
     const bool is_as_read = std::exchange(is_loaded, false);
-    if (!is_as_read) LoadPacked(ref, record);
+    if (!is_as_read) LoadCheaply(ref, record);
     const bool was_packed = !record.packed.empty();
     if (NeedsItems(change, options)) records_->Unpack(record);
     records_->PrepareToChange(record);
@@ -267,7 +268,7 @@ const Container* Replica::LoadIfDecided(const KeyRef& ref, Partition partition, 
   if (promises_->promised(partition) == kNoTerm || !is_in_home_) return nullptr;
   const auto stored = engine().Get(Keyspace::kData, StoreKeyOf(ref));
   if (!stored || !PeekMayBeDecided(*stored, records_->ActorsOf(partition))) return nullptr;
-  LoadPacked(ref, out.record);
+  LoadCheaply(ref, out.record);
   if (out.packed() != nullptr && out.packed()->type() == Type::kChunkedString)
     records_->Unpack(out.record);
   return out.packed() == nullptr && out.container().IsDecided() ? &out.container() : nullptr;
@@ -299,6 +300,7 @@ bool Replica::IsListed(const DatabaseWalk& walk, int64_t now_ms) {
   if (IsBlockRecord(walk.key())) return false;
   if (!PeekMayBeHidden(walk.record())) return true;
   const ActorTable& actors = records_->ActorsOf(PartitionOf(SlotAt(walk.place())));
+  loaded_.record.plain.reset();
   Container& container = loaded_.record.container;
   const auto decoded = DecodeStored(walk.store_key(), walk.record(), actors, container);
   return !decoded || ShownValue(container, now_ms, text_).has_value();

@@ -122,7 +122,7 @@ class Replica {
   std::expected<const Container*, ContainerFault> LoadContainer(const KeyRef& ref, Loaded& out);
   // Returns the large collection whose root was loaded, or nullptr if the record is no root.
   LargeCollection* LargeOf(const Loaded& loaded) {
-    return loaded.container().paging ? &pages_->Open(loaded.record) : nullptr;
+    return loaded.is_root() ? &pages_->Open(loaded.record) : nullptr;
   }
 
   // Appends the key's present record to `out`, encoded for a message to another node. For a large
@@ -236,7 +236,7 @@ class Replica {
   const Ownership& ownership() const { return records_->ownership(); }
   // The view is valid until the next call.
   std::string_view StoreKeyOf(const KeyRef& ref) { return records_->store_keys().Of(ref); }
-  void LoadPacked(const KeyRef& ref, StoredRecord& record);
+  void LoadCheaply(const KeyRef& ref, StoredRecord& record);
   bool NeedsItems(const Change& change, const WriteOptions& options) const;
   Shown Look(Loaded& loaded, int64_t now_ms);
   void UniteWithChunks(const StoredRecord& root, int64_t now_ms, Value& filter);

@@ -91,6 +91,8 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
       executor_.Parse(*call.command, call.args, call.options.database, call.request);
   if (!parsed) return call.Fail(parsed.error());
   call.access = AccessOf(call.request.operation);
+  if (call.request.keys.size() == 1)
+    call.partitions.assign(1, store_.PartitionOfUsed(call.request.keys[0]));
   return CallStage::kStart;
 }
 

@@ -4,7 +4,6 @@
 #include <ranges>
 #include <variant>
 
-#include "cluster/record/shown_value.h"
 #include "storage/mutation.h"
 
 namespace cartwheel::server {
@@ -27,7 +26,7 @@ uint64_t VersionOf(std::span<const cluster::KeyRef> keys, cluster::Replica& stor
 
 bool Freshness::MayReadLocally(const cluster::KeyRef& ref, cluster::Needs needs,
                                const CallOptions& options, cluster::Time now) {
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  const cluster::Partition partition = store_.PartitionOfUsed(ref);
   return node_.leases().Allows(partition, options.levels, now.monotonic_us) &&
          (!store_.open_keys().Has(ref) || MayShowOpen(ref, partition, now)) &&
          (store_.block_records().IntentOn(ref) == cluster::IntentState::kNone ||
@@ -59,29 +58,26 @@ bool Freshness::HasAllSeen(const CoordinatedCall& call) {
 
 // While no member is away or behind, a released write is at every owner. The session need not
 // remember it then.
-bool Freshness::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+bool Freshness::NoteLocalRead(const cluster::KeyRef& ref, const cluster::Loaded& read,
                               const CallOptions& options, cluster::Time now, ShownEntries& shown) {
   const bool is_exact = !options.levels.reads_any_owner() && !store_.is_alone();
   const auto unreleased = is_exact || store_.open_keys().Has(ref)
-                              ? node_.teams().UnreleasedIn(cluster::PartitionOfKey(ref.key))
+                              ? node_.teams().UnreleasedIn(store_.PartitionOfUsed(ref))
                               : std::nullopt;
   if (unreleased && !IsPlanted(Mutation::kAnswersDirtyReads)) shown.push_back(*unreleased);
   const bool is_everywhere = is_exact && !unreleased && node_.standings().has_nothing_to_say();
-  if (!is_everywhere && options.session != nullptr && !read.context.empty())
-    options.session->Learn(ref, cluster::SeenOf(read));
+  if (!is_everywhere && options.session != nullptr && !read.container().context.empty())
+    options.session->Learn(ref, cluster::SeenOf(read.container()));
   if (!is_exact || !node_.ring().is_home() || IsPlanted(Mutation::kHidesByOwnClock)) return true;
-  // The expiry of a collection is one of its elements, which `read` may have left packed.
-  return read.versions.empty() && !read.counter.IsLive()
-             ? read.context.empty() || !store_.IsDue(ref, now.unix_ms)
-             : !cluster::IsDue(read, cluster::GoneAt(read), now.unix_ms);
+  return !read.IsDue(now.unix_ms);
 }
 
 // The gateway of a forwarded call may be no owner, and may have to ask stand-ins next time. So its
 // session remembers every write.
 bool Freshness::NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
-                              const cluster::Container& read, cluster::Time now) {
+                              const cluster::Loaded& read, cluster::Time now) {
   if (call.options.session == nullptr)
-    NoteSeen(ref, cluster::SeenOf(read), nullptr, call.has_one_key(), call.result);
+    NoteSeen(ref, cluster::SeenOf(read.container()), nullptr, call.has_one_key(), call.result);
   return NoteLocalRead(ref, read, call.options, now, call.reads.shown);
 }
 
@@ -123,7 +119,7 @@ bool Freshness::NeedsNoRead(const CoordinatedCall& call, size_t key) {
 // A block without a term has no probe that its reply could wait for.
 bool Freshness::MayUseUnread(const CoordinatedCall& call, const cluster::KeyRef& ref,
                              cluster::Time now) {
-  const cluster::Partition partition = cluster::PartitionOfKey(ref.key);
+  const cluster::Partition partition = store_.PartitionOfUsed(ref);
   const cluster::Levels& levels = call.options.levels;
   const bool is_current = call.under_term
                               ? node_.teams().IsCurrent(partition, levels)

@@ -31,10 +31,10 @@ class Freshness {
   // Lets the client's session remember the record that a local read has shown, and adds the entry
   // that its reply waits for to `shown`. Returns false if the record is due by this node's clock,
   // which only an entry may say.
-  bool NoteLocalRead(const cluster::KeyRef& ref, const cluster::Container& read,
+  bool NoteLocalRead(const cluster::KeyRef& ref, const cluster::Loaded& read,
                      const CallOptions& options, cluster::Time now, ShownEntries& shown);
-  bool NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref,
-                     const cluster::Container& read, cluster::Time now);
+  bool NoteLocalRead(CoordinatedCall& call, const cluster::KeyRef& ref, const cluster::Loaded& read,
+                     cluster::Time now);
 
   // Whether the call is a sloppy increment that may run without a read. The increments of different
   // nodes add up in a merge, so a complete replica need not first read the increments that it

@@ -57,7 +57,7 @@ bool ReadPhase::ReadLocally(const Command& command, Args args, const CallOptions
                             cluster::Time now, resp::ReplyWriter& reply, LocalRead& read) {
   if (!ParseLocalRead(command, args, options, now)) return false;
   read.shown.clear();
-  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
+  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Loaded& record) {
     return parts_.freshness.NoteLocalRead(ref, record, options, now, read.shown);
   };
   const size_t reply_began = reply.size();
@@ -96,8 +96,9 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
   if (!seen.empty() && !std::ranges::all_of(keys, has_seen)) return false;
   // The second round of a validated read counts keys, and shows its client nothing.
   const bool only_confirms = options.wants_version && command.gather == Gather::kSum;
-  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
-    if (!only_confirms) NoteSeen(ref, cluster::SeenOf(record), nullptr, keys.size() == 1, result);
+  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Loaded& record) {
+    if (!only_confirms)
+      NoteSeen(ref, cluster::SeenOf(record.container()), nullptr, keys.size() == 1, result);
     return parts_.freshness.NoteLocalRead(ref, record, options, now, shown);
   };
   resp::ReplyWriter reply(result.reply.bytes, options.protocol);
@@ -121,7 +122,7 @@ std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, c
                                                     cluster::Time now, resp::ReplyWriter& reply) {
   const bool has_one_key = request.keys.size() == 1;
   bool may_show = true;
-  const auto learn_each = [&](const cluster::KeyRef& ref, const cluster::Container& record) {
+  const auto learn_each = [&](const cluster::KeyRef& ref, const cluster::Loaded& record) {
     may_show &= learn(ref, record);
   };
   const RunOptions::OnLoad on_load = std::cref(learn_each);
@@ -130,7 +131,7 @@ std::optional<ReplySummary> ReadPhase::RunOnReplica(OperationRequest& request, c
       request, {}, {.now = now, .only_plans = true, .on_load = has_one_key ? nullptr : &on_load},
       reply);
   const auto may_be_of_page = [&] {
-    return has_one_key ? static_cast<bool>(outcome.last_read->paging)
+    return has_one_key ? outcome.last_read->is_root()
                        : outcome.summary.status != Status::kWrongType;
   };
   if (outcome.is_unreadable || (outcome.summary.is_error() && may_be_of_page()) ||
@@ -174,7 +175,7 @@ std::vector<CallId> ReadPhase::TakeAfterLeases(cluster::Time now) {
 // The lease takes one round trip, and a probe at the holder two.
 std::optional<CallStage> ReadPhase::ReadCallLocally(CoordinatedCall& call, cluster::Time now) {
   if (call.options.needs_entry && !call.options.levels.reads_any_owner()) return std::nullopt;
-  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Container& read) {
+  const auto learn = [&](const cluster::KeyRef& ref, const cluster::Loaded& read) {
     return parts_.freshness.NoteLocalRead(call, ref, read, now);
   };
   resp::ReplyWriter reply(call.result.reply.bytes, call.options.protocol);
@@ -206,7 +207,7 @@ bool ReadPhase::ReadsBlockLocally(CoordinatedCall& call, cluster::Time now) {
     return false;
   for (const cluster::KeyRef& ref : call.request.keys) {
     if (store_.Load(ref, now.unix_ms, loaded_, cluster::Items::kMayStayPacked))
-      parts_.freshness.NoteLocalRead(call, ref, loaded_.container(), now);
+      parts_.freshness.NoteLocalRead(call, ref, loaded_, now);
   }
   parts_.counts.lone_reads += call.request.keys.size();
   return true;

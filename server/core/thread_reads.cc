@@ -136,10 +136,8 @@ bool ThreadReads::MayShow(const Pass& pass, size_t key) {
     const auto [tag, is_paused] = tagging.Find(ref);
     if (is_paused || !tag.empty()) return false;
   }
-  if (cluster::SessionContext& known = pass.session.seen; known.MayKnow(ref)) {
-    const cluster::Seen* const seen = known.Find(ref);
-    if (seen != nullptr && !reader_.HasAll(key, *seen)) return false;
-  }
+  const cluster::Seen* const seen = pass.session.seen.Find(ref);
+  if (seen != nullptr && !reader_.HasAll(key, *seen)) return false;
   cluster::Node& node = parts_.member.node();
   return node.leases().IsKnownToAllow(partition, pass.session.levels, pass.now.monotonic_us) &&
          !node.teams().UnreleasedIn(partition) && !parts_.replica.open_keys().Has(ref) &&

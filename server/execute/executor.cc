@@ -119,7 +119,7 @@ Outcome Executor::Run(OperationRequest& request, const Source& source, const Run
   if (options.only_plans) {
     outcome.is_loaded = is_loaded;
     outcome.changes = changes_;
-    outcome.last_read = &loaded_.container();
+    outcome.last_read = &loaded_;
     return outcome;
   }
   if (source.view != nullptr && pass.access != Access::kRead) NoteEdits(request, *source.view);
@@ -350,7 +350,7 @@ bool Executor::ReadValues(const Pass& pass, KeyView* view) {
       value = cluster::Value{};
     }
     if (pass.access == Access::kRead) NoteRead(pass, ref, value->has_value(), found.siblings());
-    if (pass.options.on_load != nullptr) (*pass.options.on_load)(ref, loaded_.container());
+    if (pass.options.on_load != nullptr) (*pass.options.on_load)(ref, loaded_);
     values_.push_back(*value);
     if (absent_is) AddCollection(pass, ref, found, view, *absent_is);
     if (*value && cluster::IsChunked((*value)->type)) OpenChunks(pass, found, view);
@@ -399,8 +399,8 @@ void Executor::AddCollection(const Pass& pass, const cluster::KeyRef& ref,
                              const KeyView::Found& found, KeyView* view, cluster::Type absent_is) {
   const std::optional<cluster::Value>& value = values_.back();
   const cluster::Loaded* const stored = found.stored;
-  const bool may_have_pages = value && cluster::IsCollection(value->type) &&
-                              (stored == nullptr || stored->container().paging);
+  const bool may_have_pages =
+      value && cluster::IsCollection(value->type) && (stored == nullptr || stored->is_root());
   if (may_have_pages && view == nullptr) {
     return collections_.push_back(
         paged_

@@ -53,7 +53,7 @@ struct Source {
 };
 
 struct RunOptions {
-  using OnLoad = std::function<void(const cluster::KeyRef&, const cluster::Container&)>;
+  using OnLoad = std::function<void(const cluster::KeyRef&, const cluster::Loaded&)>;
 
   cluster::Time now;
   // Set if the caller must ask other nodes between reading and writing. Run then writes nothing and
@@ -78,8 +78,8 @@ struct Outcome {
   bool wants_more_keys = false;  // keys were added to the request, so run it again; no reply yet
   // One change for each key, kNone for an unchanged key. Empty for a read.
   std::span<const cluster::Change> changes{};
-  Notices notices{};                              // for Announce, once the changes are made
-  const cluster::Container* last_read = nullptr;  // the last record loaded from the replica
+  Notices notices{};                           // for Announce, once the changes are made
+  const cluster::Loaded* last_read = nullptr;  // the last record loaded from the replica
   // As WriteOptions::is_loaded, for a write of the changes that follows at once.
   bool is_loaded = false;
 };

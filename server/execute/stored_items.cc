@@ -21,7 +21,7 @@ uint64_t CountItems(cluster::Replica& store, const cluster::Loaded& loaded, clus
 std::unique_ptr<cluster::ChangingCollection> OpenItems(cluster::Replica& store,
                                                        const cluster::Loaded& loaded,
                                                        cluster::Type type) {
-  if (cluster::IsCollection(type) && loaded.container().paging) {
+  if (cluster::IsCollection(type) && loaded.is_root()) {
     return std::make_unique<cluster::PagedCollection>(store.pages(), store.page_work(),
                                                       *store.LargeOf(loaded));
   }

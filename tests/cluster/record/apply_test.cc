@@ -117,6 +117,11 @@ TEST(Replaces, HoldsOfEachKindOfWriteThatFollowsTheRecord) {
     NoteDecision(record, 7);
   }));
   EXPECT_TRUE(follows(set));
+  EXPECT_TRUE(follows([&](Dot dot) {
+    DiscardAll(record);
+    Put(record, Element{.dot = dot, .hlc = {}, .name = "field"});
+  }));
+  EXPECT_TRUE(follows(set));
 }
 
 // Three owners write one key, and get copies of any age. Now and then one forgets its record.
@@ -155,13 +160,15 @@ TEST(Replaces, HoldsOnlyIfAMergeGivesTheCopy) {
                             .value_dot = decision == 0 ? dot : Dot{kDeciders, decision},
                             .hlc = {1 + below(3)},
                             .bytes = "5"};
-      const uint64_t kind = below(3);
+      const uint64_t kind = below(seed % 2 == 0 ? 3 : 4);
       if (below(20) == 0) Retract(record.context, version);
       if (kind != 0 && below(5) != 0) DiscardAll(record);
       if (kind != 0) NoteDecision(record, decision);
       kind == 0   ? Increment(record, dot, 1)
       : kind == 1 ? Put(record, version)
-                  : NoteDeletion(record, dot);
+      : kind == 2 ? NoteDeletion(record, dot)
+                  : Put(record, Element{.dot = dot, .hlc = {}, .name = below(2) == 0 ? "a" : "b"});
+      NoteSiblings(record);
       received.Add(dot);
       copies.emplace_back(record, dot).first.own_contiguous = false;
     }

@@ -66,6 +66,15 @@ TEST_F(RecordStoreTest, WritesPlainRecordsOnlyWhereTheEarlierReleaseIsNotNeededA
   EXPECT_TRUE(writes_plain());
 }
 
+TEST_F(RecordStoreTest, AStoreThatWasNewWritesPlainRecordsAfterARestartToo) {
+  store_.NoteIsNew();
+  RecordStore restarted(*engine_, {}, 2, {}, damage_);
+  StoredRecord record = Load("key");
+  Increment(record.container, restarted.vnodes().Mint(record.partition()), 1);
+  restarted.Save(record, kNow);
+  EXPECT_TRUE(PeekIsPlain(*engine_->Get(Keyspace::kData, record.store_key)));
+}
+
 TEST_F(RecordStoreTest, ARecordItsCountItsExpiryAndItsBytesChangeTogether) {
   Put("key", "value", kNow + 100);
   EXPECT_EQ(counts(), (Counts{.keys = 1, .expires = 1}));
