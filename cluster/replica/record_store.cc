@@ -83,8 +83,7 @@ RecordStore::RecordStore(storage::Engine& engine, const DatabaseCounts& counts, 
       was_begun_empty_(engine.Get(Keyspace::kMeta, kBegunEmptyKey).has_value()) {}
 
 void RecordStore::NoteIsNew() {
-  if (!std::exchange(was_begun_empty_, true))
-    engine_->PutRemains(Keyspace::kMeta, kBegunEmptyKey, "");
+  was_begun_empty_ = true;
 }
 
 bool RecordStore::IsComplete(Partition partition) const {
@@ -562,6 +561,9 @@ void RecordStore::EraseAll() {
 // fails.
 void RecordStore::StageCounts() {
   if (!counts_due_ && (!counts_touched_ || counts_ == committed_counts_)) return;
+  // A store counts as new until it has counts. New formats make the mark needless.
+  if (was_begun_empty_ && !has_new_formats_ && !engine_->Get(Keyspace::kMeta, kBegunEmptyKey))
+    engine_->PutRemains(Keyspace::kMeta, kBegunEmptyKey, "");
   EncodeCounts(counts_, bytes_, has_new_formats_ ? kCountsOfNewFormats : kCountsFormat);
   counts_due_ ? engine_->PutRemains(Keyspace::kMeta, kCountsKey, bytes_)
               : engine_->Put(Keyspace::kMeta, kCountsKey, bytes_);

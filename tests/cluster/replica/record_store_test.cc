@@ -68,6 +68,8 @@ TEST_F(RecordStoreTest, WritesPlainRecordsOnlyWhereTheEarlierReleaseIsNotNeededA
 
 TEST_F(RecordStoreTest, AStoreThatWasNewWritesPlainRecordsAfterARestartToo) {
   store_.NoteIsNew();
+  store_.Recount({});
+  store_.StageCounts();
   RecordStore restarted(*engine_, {}, 2, {}, damage_);
   StoredRecord record = Load("key");
   Increment(record.container, restarted.vnodes().Mint(record.partition()), 1);
