@@ -43,7 +43,7 @@ HttpClient::HttpClient(std::function<bool()> is_stopped)
     : is_stopped_(std::move(is_stopped)), curl_(curl_easy_init(), curl_easy_cleanup) {}
 
 // The pauses take about three seconds together. They are random, so that nodes do not try in step.
-OrError<HttpAnswer> HttpClient::Send(const HttpRequest& request) {
+OrError<HttpAnswer> HttpClient::Send(const OutgoingRequest& request) {
   constexpr int kAttempts = 8;
   constexpr curl_off_t kPatienceUs = 30'000'000;
   constexpr int kNapMs = 10;
@@ -65,7 +65,7 @@ OrError<HttpAnswer> HttpClient::Send(const HttpRequest& request) {
   }
 }
 
-int HttpClient::SendOnce(const HttpRequest& request, HttpAnswer& answer) {
+int HttpClient::SendOnce(const OutgoingRequest& request, HttpAnswer& answer) {
   const auto set = [this](CURLoption option, auto value) {
     curl_easy_setopt(curl_.get(), option, value);
   };

@@ -11,7 +11,7 @@
 
 namespace cartwheel::server {
 
-struct HttpRequest {
+struct OutgoingRequest {
   std::string method = "GET";
   std::string url{};
   std::vector<std::string> headers{};
@@ -37,11 +37,11 @@ class HttpClient {
 
   // It tries up to eight times within half a minute, with growing pauses, and returns the last
   // result.
-  OrError<HttpAnswer> Send(const HttpRequest& request);
+  OrError<HttpAnswer> Send(const OutgoingRequest& request);
   bool is_stopped() const { return is_stopped_(); }
 
  private:
-  int SendOnce(const HttpRequest& request, HttpAnswer& answer);
+  int SendOnce(const OutgoingRequest& request, HttpAnswer& answer);
 
   std::function<bool()> is_stopped_;
   std::unique_ptr<void, void (*)(void*)> curl_;

@@ -128,9 +128,9 @@ OrError<S3Credentials> S3CredentialSource::OfWebIdentity() {
 OrError<S3Credentials> S3CredentialSource::OfContainer() {
   const std::string source = "the role of the container";
   const std::string path = VariableOr("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
-  HttpRequest request{.url = path.empty() ? VariableOr("AWS_CONTAINER_CREDENTIALS_FULL_URI")
-                                          : "http://169.254.170.2" + path,
-                      .is_direct = true};
+  OutgoingRequest request{.url = path.empty() ? VariableOr("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+                                              : "http://169.254.170.2" + path,
+                          .is_direct = true};
   if (!IsEndpointOfContainer(request.url))
     return std::unexpected(source +
                            " needs a URL with https://, or one of this machine or its agent");

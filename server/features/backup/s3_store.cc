@@ -106,14 +106,14 @@ OrError<std::optional<std::string>> S3Store::Ask(const std::string& method, cons
                                                  bool may_renew) {
   const auto credentials = credentials_.Find();
   if (!credentials) return Fail(name, credentials.error());
-  HttpRequest request{.method = method,
-                      .url = UrlOfBucket(location_, region_) + path,
-                      .headers = {fmt::format("x-amz-content-sha256: {:02x}",
-                                              fmt::join(DigestOfBody("SHA256", bytes), ""))},
-                      .body = bytes,
-                      .scope = "aws:amz:" + region_ + ":s3",
-                      .key_id = credentials->key_id,
-                      .secret = credentials->secret};
+  OutgoingRequest request{.method = method,
+                          .url = UrlOfBucket(location_, region_) + path,
+                          .headers = {fmt::format("x-amz-content-sha256: {:02x}",
+                                                  fmt::join(DigestOfBody("SHA256", bytes), ""))},
+                          .body = bytes,
+                          .scope = "aws:amz:" + region_ + ":s3",
+                          .key_id = credentials->key_id,
+                          .secret = credentials->secret};
   if (!credentials->token.empty())
     request.headers.push_back("x-amz-security-token: " + credentials->token);
   if (method == "PUT")
