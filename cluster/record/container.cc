@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cluster/record/pages.h"
+#include "cluster/record/plain_key.h"
 #include "cluster/record/retraction.h"
 #include "storage/mutation.h"
 
@@ -196,6 +197,12 @@ void Seen::Assign(const Container& container) {
   element_counters.clear();
   if (!in_pages && !container.element_counters.empty())
     element_counters = WithoutResets(container.element_counters);
+}
+
+void Seen::Assign(const PlainKey& key) {
+  clear();
+  if (!key.empty()) context.AppendInterval(key.writes);
+  if (key.count) counter.AppendEntry({key.count->first, key.count->total, {}});
 }
 
 void Seen::clear() {

@@ -40,10 +40,4 @@ bool PlainKey::IsConsistent() const {
          (version->is_decided() ? given.number != 0 && given.number <= decision : Covers(given));
 }
 
-void Seen::Assign(const PlainKey& key) {
-  clear();
-  if (!key.empty()) context.AppendInterval(key.writes);
-  if (key.count) counter.AppendEntry({key.count->first, key.count->total, {}});
-}
-
 }  // namespace cartwheel::cluster
