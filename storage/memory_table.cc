@@ -56,7 +56,8 @@ inline MemoryTable::Located MemoryTable::Locate(Keyspace keyspace, std::string_v
     last.entry = index(keyspace).Find(key, last.hash);
     // A write will change the entry's place, and a store that misses the cache holds up all others.
     if (!writes_.empty() && last.entry != nullptr && IsActive(*last.entry))
-      __builtin_prefetch(&active_->layer(keyspace).entries()[last.entry->ordinal], 1);
+      __builtin_prefetch(
+          static_cast<const void*>(&active_->layer(keyspace).entries()[last.entry->ordinal]), 1);
   }
   return last;
 }
