@@ -43,7 +43,8 @@ class BegunCalls {
     return true;
   }
   bool Has(uint64_t sequence) const {
-    return !IsLatest(sequence) && std::ranges::binary_search(sequences_, sequence);
+    return !IsLatest(sequence) && std::ranges::binary_search(sequences_, sequence) &&
+           !IsPlanted(Mutation::kForwardsTwice);
   }
 
  private:
