@@ -35,7 +35,6 @@ struct PlainKey {
   ExpireAt expire_at() const { return version ? version->expire_at : kNoExpiry; }
 
   // For code that also serves containers.
-  std::span<const Context::Interval> intervals() const { return {&writes, empty() ? 0U : 1U}; }
   std::span<const Version> versions() const { return SpanOf(version); }
   std::span<const Counter::Entry> entries() const { return SpanOf(count); }
 
