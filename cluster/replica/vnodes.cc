@@ -227,17 +227,34 @@ Dot Vnodes::Mint(Partition partition, uint64_t count) {
 }
 
 void Vnodes::Receive(Partition partition, Dot dot) {
-  received_.push_back({partition, dot, receipts_});
+  Received* const last = received_.empty() ? nullptr : &received_.back();
+  if (last != nullptr && last->partition == partition && last->receipt + last->count == receipts_ &&
+      dot == Dot{last->first.actor, last->first.number + last->count}) {
+    ++last->count;
+  } else {
+    received_.push_back({partition, dot, receipts_});
+  }
   CountReceipt(partition);
+}
+
+void Vnodes::Received::AddTo(ReceivedDots& dots) const {
+  const uint64_t last = first.number + count - 1;
+  if (count == 1) return void(dots.Add(first));
+  dots.BaseOf(first.actor) + 1 >= first.number ? dots.RaiseBase(first.actor, last)
+                                               : dots.AddAll(first.actor, first.number, last);
 }
 
 void Vnodes::ForgetReceiptsSince(uint64_t receipts) {
   while (!received_.empty() && received_.back().receipt >= receipts) received_.pop_back();
+  if (received_.empty()) return;
+  Received& last = received_.back();
+  last.count = std::min(last.count, receipts - last.receipt);
 }
 
 bool Vnodes::IsOfTurn(Partition partition, Dot dot) const {
   return std::any_of(received_.rbegin(), received_.rend(), [&](const Received& each) {
-    return each.partition == partition && each.dot == dot;
+    return each.partition == partition && each.first.actor == dot.actor &&
+           dot.number >= each.first.number && dot.number < each.first.number + each.count;
   });
 }
 
@@ -252,23 +269,24 @@ DotList Vnodes::ReceivedOf(Partition partition, const DotList& dots) {
 ReceivedDots Vnodes::ReceivedWithTurn(Partition partition) {
   ReceivedDots received = Of(partition).received;
   for (const Received& each : received_) {
-    if (each.partition == partition) received.Add(each.dot);
+    if (each.partition == partition) each.AddTo(received);
   }
   return received;
 }
 
 void Vnodes::NoteOwn(Partition partition) {
   const Vnode& vnode = At(partition).vnode;
-  Note(partition, {vnode.actor, vnode.counter}, kOwnBit | (vnode.rebuilding ? kRebuildingBit : 0));
+  Note(partition, {vnode.actor, vnode.counter}, 1,
+       kOwnBit | (vnode.rebuilding ? kRebuildingBit : 0));
 }
 
-[[gnu::flatten]] void Vnodes::Note(Partition partition, Dot dot, uint64_t flags) {
+[[gnu::flatten]] void Vnodes::Note(Partition partition, Dot first, uint64_t count, uint64_t flags) {
   char bytes[2 + 2 * kMaxVarintBytes];
   StoreBig<2>(partition | flags, bytes);
   Held& held = At(partition);
-  char* end = PutVarint(held.vnode.actors.NumberOf(dot.actor), bytes + 2);
-  end = PutVarint(dot.number, end);
-  entry_.append(bytes, static_cast<size_t>(end - bytes));
+  char* const of_number = PutVarint(held.vnode.actors.NumberOf(first.actor), bytes + 2);
+  for (uint64_t number = first.number; number < first.number + count; ++number)
+    entry_.append(bytes, static_cast<size_t>(PutVarint(number, of_number) - bytes));
   held.period = period_;
   NoteActors(partition);
 }
@@ -398,7 +416,7 @@ void Vnodes::Stage() {
     ByteWriter(scratch_).U64(losses_);
     engine_->PutRemains(Keyspace::kMeta, kLossesKey, scratch_);
   }
-  for (const Received& each : received_) Note(each.partition, each.dot, 0);
+  for (const Received& each : received_) Note(each.partition, each.first, each.count, 0);
   // These notes follow the turn's writes, since Replay takes a vnode's state from its last own
   // note.
   for (const Partition partition : restated_) {
@@ -476,9 +494,7 @@ void Vnodes::Settle(bool committed) {
       Held& held = At(partition);
       held.stored_actors = held.vnode.actors.size();
     }
-    for (const Received& received : received_) {
-      At(received.partition).vnode.received.Add(received.dot);
-    }
+    for (const Received& each : received_) each.AddTo(At(each.partition).vnode.received);
   }
   if (!committed) ForgetMinted();
   // After a failed commit nothing stored names the new actors, and NoteActors lists them again. If

@@ -150,10 +150,14 @@ class Vnodes {
   // StageVnodes stores the vnodes that have changed in the present period or the one before it.
   // Periods begin at 2, so that it skips a vnode that has not changed, whose Held::period is 0.
   static constexpr uint64_t kFirstPeriod = 2;
+  // Writes that follow each other, both in their dots and in their receipts.
   struct Received {
     Partition partition;
-    Dot dot;
-    uint64_t receipt;
+    Dot first;
+    uint64_t receipt;  // of the first
+    uint64_t count = 1;
+
+    void AddTo(ReceivedDots& dots) const;
   };
   struct Minted {
     Partition partition;
@@ -170,7 +174,7 @@ class Vnodes {
   ActorId NewActor();
   void TakeNewActor(Partition partition);
   void Restate(Partition partition) { restated_.push_back(partition); }
-  void Note(Partition partition, Dot dot, uint64_t flags);
+  void Note(Partition partition, Dot first, uint64_t count, uint64_t flags);
   void NoteOwn(Partition partition);
   void ForgetOwnOfTurn(Partition partition);
   void ForgetMinted();

@@ -90,6 +90,28 @@ TEST_F(VnodesTest, GoOnAfterARestartWhereTheyCommitted) {
   EXPECT_EQ(vnodes.Mint(5), (Dot{last.actor, 3}));
 }
 
+TEST_F(VnodesTest, ARunOfReceivedDotsIsCutWhereReceiptsAreForgotten) {
+  Vnodes vnodes = Load(1);
+  const auto receive = [&](uint64_t first, uint64_t last) {
+    for (uint64_t number = first; number <= last; ++number) vnodes.Receive(3, {kPeer, number});
+  };
+  receive(1, 3);
+  receive(6, 8);
+  const uint64_t receipts = vnodes.receipts();
+  receive(9, 12);
+  vnodes.ForgetReceiptsSince(receipts);
+  receive(20, 21);
+  ASSERT_TRUE(Commit(vnodes));
+  Vnodes restarted = Load(2);
+  for (Vnodes* const each : {&vnodes, &restarted}) {
+    std::vector<uint64_t> numbers;
+    for (uint64_t number = 1; number < 30; ++number) {
+      if (each->HasReceived(3, {kPeer, number})) numbers.push_back(number);
+    }
+    EXPECT_THAT(numbers, ElementsAre(1, 2, 3, 6, 7, 8, 20, 21));
+  }
+}
+
 TEST_F(VnodesTest, TheJournalGivesWayToTheVnodesWhenItIsLong) {
   Dot last;
   {
