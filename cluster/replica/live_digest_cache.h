@@ -1,12 +1,13 @@
 // Remembers DigestOfLive (merkle_tree.h) of the small collections that were written last, so that
 // the next write of one need not read the dot of each item.
 //
-// A digest is found by a keyed hash of the bytes that it was worked out from. So it is never out of
-// date, however else the record changes.
+// A digest is found by the key, context, size and checksum of its record. So whatever else changes
+// the record need not tell the cache, and no hash reads all items again.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "cluster/record/context.h"
@@ -16,14 +17,21 @@ namespace cartwheel::cluster {
 
 class LiveDigestCache {
  public:
-  // Returns DigestOfLive(items). `context` is that of their record.
-  std::optional<uint64_t> Of(const PackedElements& items, const Context& context) const;
+  struct Record {
+    std::string_view store_key;
+    const Context& context;
+    const PackedElements& items;
+    uint32_t checksum;  // with which it is stored
+  };
+
+  // Returns DigestOfLive(record.items).
+  std::optional<uint64_t> Of(const Record& record) const;
   // The digest takes the place of any other in its slot.
-  void Note(const PackedElements& items, const Context& context, uint64_t live);
+  void Note(const Record& record, uint64_t live);
 
  private:
   struct Slot {
-    uint64_t of_bytes = 0;
+    uint64_t of_record = 0;
     uint64_t live = 0;
   };
   std::vector<Slot> slots_;  // empty until a digest is noted

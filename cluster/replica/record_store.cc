@@ -196,6 +196,7 @@ void RecordStore::LoadAs(StoredRecord& record, PackedElements* packed, bool may_
   }
   if (!stored->is_sound) engine_->NoteSound(Keyspace::kData, record.store_key);
   record.state = StoredRecord::State::kSound;
+  if (!record.packed.empty()) record.checksum = ChecksumIn(stored->value);
   record.is_tombstone = !record.IsLive();
   record.counted = IsKeyOfClients(record) && !record.is_tombstone;
   record.gone_at = GoneAtOf(record);
@@ -224,8 +225,11 @@ void RecordStore::LoadToChange(StoredRecord& record) {
 void RecordStore::PrepareToChange(StoredRecord& record, uint64_t live) {
   const bool has_tree = trees_.Follows(record.partition());
   if (!record.packed.empty() && (has_tree || !ownership_.alone)) {
-    const auto digest =
-        live != 0 ? live : live_digest_cache_.Of(record.packed, record.container.context);
+    const auto digest = live != 0 ? live
+                        : record.is_page() || record.is_edited()
+                            ? DigestOfLive(record.packed)
+                            : live_digest_cache_.Of({record.store_key, record.container.context,
+                                                     record.packed, record.checksum});
     // There is no digest if the packed items are damaged. Then UnpackItems notes the damage.
     digest ? void(record.live = *digest) : UnpackItems(record);
   }
@@ -301,7 +305,9 @@ size_t RecordStore::Save(StoredRecord& record, int64_t now_ms) {
   Encode(record);
   // The digests of pages are in their directory.
   if (record.is_edited() && !ownership_.alone && !record.is_page())
-    live_digest_cache_.Note(record.packed, record.container.context, record.live);
+    live_digest_cache_.Note(
+        {record.store_key, record.container.context, record.packed, ChecksumIn(bytes_)},
+        record.live);
   const bool is_live = record.IsLive();
   const ExpireAt gone_at = GoneAtOf(record);
   const size_t bytes = NoteSaved(record, is_live, bytes_.size());

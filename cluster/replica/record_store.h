@@ -73,6 +73,7 @@ struct StoredRecord {
   bool counted = false;
   bool is_tombstone = false;
   size_t bytes = 0;                 // the size of the store key plus the record
+  uint32_t checksum = 0;            // set only if `packed` is not empty
   ExpireAt gone_at = kNoExpiry;     // the time of the record's entry in the expiry index
   ExpireAt fields_due = kNoExpiry;  // the time of its entry in the expiry index of fields
   // The record's digest in the Merkle tree. It is set only if the record was loaded to be changed

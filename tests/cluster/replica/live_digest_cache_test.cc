@@ -6,14 +6,16 @@
 
 #include "cluster/record/container_codec.h"
 #include "cluster/record/merkle_tree.h"
+#include "cluster/record/record_checksum.h"
 
 namespace cartwheel::cluster::live_digest_cache_test {
 namespace {
 
 // A list of one actor, with a table of actors of its own.
 struct StoredList {
-  explicit StoredList(ActorId actor) {
-    for (uint64_t i = 1; i <= 100; ++i)
+  explicit StoredList(ActorId actor, uint64_t first = 1) {
+    for (uint64_t i = 1; i <= 101; ++i) whole.context.Append({actor, i});
+    for (uint64_t i = first; i < first + 100; ++i)
       Put(whole, {.dot = {actor, i},
                   .hlc = {},
                   .type = Type::kList,
@@ -24,6 +26,10 @@ struct StoredList {
     EXPECT_TRUE(DecodeStored("key", record, actors, rest, &packed));
   }
 
+  LiveDigestCache::Record stored() const {
+    return {"key", whole.context, packed, ChecksumIn(record)};
+  }
+
   Container whole;
   ActorTable actors;
   std::string record;
@@ -32,21 +38,19 @@ struct StoredList {
 
 TEST(LiveDigestCache, AnswerFromMemoryOnlyForTheSameDots) {
   constexpr uint64_t kNoted = 42;
-  StoredList list(ActorId{7});
+  const StoredList list(ActorId{7});
   LiveDigestCache digests;
-  EXPECT_EQ(digests.Of(list.packed, list.whole.context), DigestOfLive(list.whole));
-  digests.Note(list.packed, list.whole.context, kNoted);
-  EXPECT_EQ(digests.Of(list.packed, list.whole.context), kNoted);
+  EXPECT_EQ(digests.Of(list.stored()), DigestOfLive(list.whole));
+  digests.Note(list.stored(), kNoted);
+  EXPECT_EQ(digests.Of(list.stored()), kNoted);
 
-  const StoredList other(ActorId{8});
-  ASSERT_EQ(other.record, list.record);
-  EXPECT_EQ(digests.Of(other.packed, other.whole.context), DigestOfLive(other.whole));
+  const StoredList of_other_actor(ActorId{8});
+  ASSERT_EQ(of_other_actor.record, list.record);
+  EXPECT_EQ(digests.Of(of_other_actor.stored()), DigestOfLive(of_other_actor.whole));
 
-  const Element expiry{.dot = {ActorId{7}, 101}, .hlc = {}, .type = Type::kExpiry, .order = 5000};
-  std::string bytes;
-  EditExpiry(list.packed, &expiry, list.actors, bytes);
-  EXPECT_EQ(digests.Of(list.packed, list.whole.context),
-            DigestOfLive(list.whole) ^ DigestOfLive(expiry.dot));
+  const StoredList with_other_dots(ActorId{7}, 2);
+  ASSERT_EQ(with_other_dots.whole.context, list.whole.context);
+  EXPECT_EQ(digests.Of(with_other_dots.stored()), DigestOfLive(with_other_dots.whole));
 }
 
 }  // namespace
