@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ranges>
 
 #include "cluster/base/slot.h"
 
@@ -28,6 +29,12 @@ constexpr Slot SlotAt(ScanPlace place) {
 // The lowest hash of the place.
 constexpr uint64_t HashAt(ScanPlace place) {
   return place << (64 - kPlaceHashBits);
+}
+
+// The partitions of the places from `from` to before `until`. There is at least that of `from`.
+constexpr auto PartitionsBetween(ScanPlace from, ScanPlace until) {
+  const Partition last = PartitionOf(SlotAt(until > from ? until - 1 : from));
+  return std::views::iota(PartitionOf(SlotAt(from)), static_cast<Partition>(last + 1));
 }
 
 }  // namespace cartwheel::cluster

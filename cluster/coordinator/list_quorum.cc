@@ -62,6 +62,14 @@ void ListQuorum::Answered(NodeId node, Answer answer, int64_t) {
   Advance();
 }
 
+void ListQuorum::AnsweredForAll(KeyPage page) {
+  storage::Check(!IsOver() && asked_.size() == 1, "one owner was asked");
+  next_ = std::clamp(page.next, from_, next_);
+  keys_.reserve(page.keys.size());
+  for (std::string& key : page.keys) keys_.push_back({std::move(key), /*agreed=*/true});
+  outcome_ = ReadOutcome{};
+}
+
 void ListQuorum::Lost(NodeId node, int64_t) {
   const auto asked = std::ranges::find(asked_, node, &Asked::node);
   if (IsOver() || asked == asked_.end()) return;

@@ -58,6 +58,8 @@ class ListQuorum {
 
   // Takes the answer of `node`. A second answer of a node, or one that is not awaited, is ignored.
   void Answered(NodeId node, Answer answer, int64_t now_us);
+  // Ends the listing with the page of one owner, which has every acknowledged key of its range.
+  void AnsweredForAll(KeyPage page);
   // Call when `node` can no longer answer, for example because its link is down.
   void Lost(NodeId node, int64_t now_us);
   void OnTime(int64_t now_us);

@@ -27,20 +27,28 @@ bool HasRecordsOfOthers(Replica& store) {
 
 }  // namespace
 
+bool ListsOnlyChosenKeys(Replica& store, Database database) {
+  return store.open_keys().empty() && !store.pages().has_sweeps() &&
+         !store.block_records().flushing()[database];
+}
+
 RequestId Listings::Begin(Database database, ScanPlace from, ScanPlace until, size_t count,
                           const Levels& levels, ListedBy by, Time now) {
   const RequestId id = context_.numbers.Take();
   count = std::min(count, kMostKeys);
-  if (by == ListedBy::kNextOwners)
+  if (by != ListedBy::kAllMembers)
     until = std::min(until, ProbableEndOfPage(database, from, count));
   ListKeys question{.database = database, .from = from, .until = until};
-  const std::vector<NodeId> listers = Listers(question, by);
+  const NodeId only = by == ListedBy::kOneOwner ? OneOwnerOf(question) : kNoNode;
+  const std::vector<NodeId> listers = only == kNoNode ? Listers(question, by) : std::vector{only};
   question.count =
       ShareOfPage(context_.ring, std::max(listers.size(), context_.ring.copies()), count);
   ListQuorum quorum(context_.ring, listers, levels, from, until, options_, now.monotonic_us);
   Request& request = table_.Add(id, std::make_unique<Request>(std::move(quorum), question, by));
   request.epoch = EpochOf(question);
+  request.only_lister = only;
   Ask(request, listers, now);
+  Pump(request);
   return id;
 }
 
@@ -65,24 +73,28 @@ ScanPlace Listings::ProbableEndOfPage(Database database, ScanPlace from, size_t 
 }
 
 std::vector<NodeId> Listings::Listers(const ListKeys& question, ListedBy by) const {
-  const auto partitions = std::views::iota(size_t{PartitionOf(SlotAt(question.from))},
-                                           size_t{PartitionOf(SlotAt(question.until - 1))} + 1);
+  const auto partitions = PartitionsBetween(question.from, question.until);
   std::vector<NodeId> listers = routing_.Healthy();
   std::erase_if(listers, [&](NodeId node) {
-    const auto owns = [&](size_t at) {
-      return context_.ring.Owns(node, static_cast<Partition>(at));
-    };
+    const auto owns = [&](Partition each) { return context_.ring.Owns(node, each); };
     return !context_.ring.IsNear(node) ||
-           (by == ListedBy::kNextOwners && std::ranges::none_of(partitions, owns));
+           (by != ListedBy::kAllMembers && std::ranges::none_of(partitions, owns));
   });
   return listers;
+}
+
+// Returns an owner of the question's whole range, this node before others, or kNoNode.
+NodeId Listings::OneOwnerOf(const ListKeys& question) const {
+  const auto partitions =
+      PartitionsBetween(question.from, question.until) | std::ranges::to<std::vector>();
+  const auto is_own = [this](Partition each) { return context_.ring.Owns(context_.self, each); };
+  return std::ranges::all_of(partitions, is_own) ? context_.self : routing_.ReaderOfAll(partitions);
 }
 
 // Returns the largest epoch among the partitions that the question covers.
 uint64_t Listings::EpochOf(const ListKeys& question) const {
   uint64_t epoch = 0;
-  const Partition last = PartitionOf(SlotAt(question.until - 1));
-  for (Partition at = PartitionOf(SlotAt(question.from)); at <= last; ++at)
+  for (const Partition at : PartitionsBetween(question.from, question.until))
     epoch = std::max(epoch, context_.ring.EpochOf(at));
   return epoch;
 }
@@ -93,12 +105,29 @@ void Listings::Ask(Request& request, std::span<const NodeId> listers, Time now) 
   for (const NodeId node : listers) {
     if (node == context_.self) {
       if (context_.turn.has_staged()) listed_in_turn_.push_back(request.id);
-      request.quorum.Answered(node, Answer(request.question, now), now.monotonic_us);
+      Take(request, node, Answer(request.question, now), now);
     } else if (!context_.peers.Send(node, request.question)) {
-      request.quorum.Lost(node, now.monotonic_us);
+      request.only_lister == node ? AskAll(request, now)
+                                  : request.quorum.Lost(node, now.monotonic_us);
     }
   }
-  Pump(request);
+}
+
+void Listings::Take(Request& request, NodeId from, ListQuorum::Answer answer, Time now) {
+  if (request.only_lister != from)
+    return request.quorum.Answered(from, std::move(answer), now.monotonic_us);
+  if (!answer.has_leases) return AskAll(request, now);
+  request.only_lister = kNoNode;
+  request.quorum.AnsweredForAll(std::move(answer.page));
+}
+
+// Forgets the answers so far.
+void Listings::AskAll(Request& request, Time now) {
+  request.only_lister = kNoNode;
+  request.BeginAttempt(EpochOf(request.question));
+  const std::vector<NodeId> listers = Listers(request.question, request.by);
+  request.quorum.Restart(listers);
+  Ask(request, listers, now);
 }
 
 ListQuorum::Answer Listings::Answer(const ListKeys& asked, Time now) const {
@@ -115,9 +144,12 @@ ListQuorum::Answer Listings::Answer(const ListKeys& asked, Time now) const {
     answer.has_leases = context_.peers.version().AllSpeak(kExactProtocol) &&
                         leases_.HasAll(now.monotonic_us) &&
                         (answer.database_keys == 0 || !HasRecordsOfOthers(store));
+  } else {
+    answer.has_leases = context_.peers.version().AllSpeak(kExactProtocol) &&
+                        leases_.CoversAll(asked.from, answer.page.next, now.monotonic_us) &&
+                        ListsOnlyChosenKeys(store, asked.database);
   }
-  const Partition last = PartitionOf(SlotAt(std::max(answer.page.next, asked.from + 1) - 1));
-  for (Partition at = PartitionOf(SlotAt(asked.from)); at <= last; ++at) {
+  for (const Partition at : PartitionsBetween(asked.from, answer.page.next)) {
     const bool rebuilds = context_.ring.Owns(context_.self, at) && !store.IsComplete(at);
     answer.complete = answer.complete && !rebuilds;
   }
@@ -150,20 +182,20 @@ void Listings::On(NodeId from, const KeyList& message, Time now) {
   Request* const request = table_.FindByWire(message.id);
   if (request == nullptr) return;
   if (message.epoch > request->epoch) return epochs_.NoteAhead(from);
-  request->quorum.Answered(
-      from,
-      {.page = {.next = message.next, .keys = {message.keys.begin(), message.keys.end()}},
-       .complete = message.complete,
-       .database_keys = message.database_keys,
-       .is_flushing = message.is_flushing,
-       .has_leases = message.has_leases},
-      now.monotonic_us);
+  Take(*request, from,
+       {.page = {.next = message.next, .keys = {message.keys.begin(), message.keys.end()}},
+        .complete = message.complete,
+        .database_keys = message.database_keys,
+        .is_flushing = message.is_flushing,
+        .has_leases = message.has_leases},
+       now);
   Pump(*request);
 }
 
 void Listings::PeerDown(NodeId peer, Time now) {
   table_.ForEach([&](Request& request) {
-    request.quorum.Lost(peer, now.monotonic_us);
+    request.only_lister == peer ? AskAll(request, now)
+                                : request.quorum.Lost(peer, now.monotonic_us);
     Pump(request);
   });
 }
@@ -179,17 +211,17 @@ void Listings::Restart(Request& request, Time now) {
   if (request.IsOver()) return;
   if (!context_.status.in_cluster) {
     request.failed = true;
+    request.only_lister = kNoNode;
     return table_.NoteDone(request);
   }
   ++context_.statistics.restarted;
-  request.BeginAttempt(EpochOf(request.question));
-  const std::vector<NodeId> listers = Listers(request.question, request.by);
-  request.quorum.Restart(listers);
-  Ask(request, listers, now);
+  AskAll(request, now);
+  Pump(request);
 }
 
 void Listings::OnTime(Time now) {
   while (Request* const request = table_.TakeDue(now.monotonic_us)) {
+    if (request->only_lister != kNoNode) AskAll(*request, now);
     request->quorum.OnTime(now.monotonic_us);
     Pump(*request);
   }

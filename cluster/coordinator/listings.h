@@ -26,7 +26,12 @@ struct ListDone {
 enum class ListedBy : uint8_t {
   kAllMembers,  // also stand-ins and former owners, which can have keys that the owners lack
   kNextOwners,  // the owners of the next few partitions; the page ends within these partitions
+  kOneOwner,    // the same, unless one owner of all these partitions answers under its leases
 };
+
+// Whether the replica's keys in the database are those of whole, chosen writes. A follower lists a
+// deleted large collection until its sweep ends.
+bool ListsOnlyChosenKeys(Replica& store, Database database);
 
 class Listings {
  public:
@@ -59,6 +64,7 @@ class Listings {
     ListQuorum quorum;
     ListKeys question;
     ListedBy by;
+    NodeId only_lister = kNoNode;  // while it is the only one that was asked
     // Set if this node's own answer showed changes whose commit failed, or if this node is no
     // longer in a cluster.
     bool failed = false;
@@ -66,9 +72,12 @@ class Listings {
 
   ScanPlace ProbableEndOfPage(Database database, ScanPlace from, size_t count) const;
   std::vector<NodeId> Listers(const ListKeys& question, ListedBy by) const;
+  NodeId OneOwnerOf(const ListKeys& question) const;
   uint64_t EpochOf(const ListKeys& question) const;
   void Ask(Request& request, std::span<const NodeId> listers, Time now);
   ListQuorum::Answer Answer(const ListKeys& asked, Time now) const;
+  void Take(Request& request, NodeId from, ListQuorum::Answer answer, Time now);
+  void AskAll(Request& request, Time now);
   void Pump(Request& request);
   void Restart(Request& request, Time now);
 

@@ -1,7 +1,6 @@
 #include "cluster/coordinator/read_leases.h"
 
 #include <algorithm>
-#include <ranges>
 
 namespace cartwheel::cluster {
 
@@ -19,10 +18,17 @@ bool ReadLeases::IsKnownToAllow(Partition partition, const Levels& levels, int64
          teams_.IsKnownToRead(partition, now_us);
 }
 
-bool ReadLeases::AllowsAll(const Levels& levels, int64_t now_us) {
-  return std::ranges::all_of(
-      std::views::iota(Partition{0}, Partition{kPartitions}),
-      [&](Partition each) { return Allows(each, levels, now_us) && !ring_.IsMoving(each); });
+bool ReadLeases::AllowsAll(ScanPlace from, ScanPlace until, const Levels& levels, int64_t now_us) {
+  return std::ranges::all_of(PartitionsBetween(from, until), [&](Partition each) {
+    return Allows(each, levels, now_us) && !ring_.IsMoving(each);
+  });
+}
+
+bool ReadLeases::CoversAll(ScanPlace from, ScanPlace until, int64_t now_us) {
+  return teams_.are_leases_enabled() &&
+         std::ranges::all_of(PartitionsBetween(from, until), [&](Partition each) {
+           return teams_.MayRead(each, now_us) && !ring_.IsMoving(each);
+         });
 }
 
 bool ReadLeases::HasAll(int64_t now_us) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/base/levels.h"
+#include "cluster/base/scan_place.h"
 #include "cluster/decision/teams.h"
 
 namespace cartwheel::cluster {
@@ -30,8 +31,10 @@ class ReadLeases {
   bool Allows(Partition partition, const Levels& levels, int64_t now_us);
   // Whether Allows is known to be true, and under a lease. It changes nothing.
   bool IsKnownToAllow(Partition partition, const Levels& levels, int64_t now_us) const;
-  // As Allows, for a read of all partitions. The cluster must be one team.
-  bool AllowsAll(const Levels& levels, int64_t now_us);
+  // As Allows, for a read of all places from `from` to before `until`, of which none may move.
+  bool AllowsAll(ScanPlace from, ScanPlace until, const Levels& levels, int64_t now_us);
+  // The same, but it is true only under leases, whatever the default levels are.
+  bool CoversAll(ScanPlace from, ScanPlace until, int64_t now_us);
   // Whether this node has a lease for each partition that it owns. It asks for the missing ones.
   bool HasAll(int64_t now_us);
 

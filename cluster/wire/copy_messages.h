@@ -161,7 +161,9 @@ struct KeyList {
   ScanPlace next = 0;          // the first place that is not listed
   std::vector<std::string_view> keys{};
   bool is_flushing = false;  // a flush of the database has intents at the sender
-  bool has_leases = false;   // for all its partitions, so its count has every acknowledged key
+  // Whether the list has every acknowledged key of its range. For a question without a count:
+  // whether `database_keys` has every such key of the sender's partitions.
+  bool has_leases = false;
 
   static void Fields(auto& io, auto& m) {
     io.U64(m.id)

@@ -106,14 +106,22 @@ void FanOut::Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now) {
     const auto majority = static_cast<uint8_t>(cluster::MajorityOf(node_.ring().copies()));
     levels.pr = std::max(levels.pr, majority);
   }
-  // Stand-ins matter only while a member is away, or has not got its hints since it was.
-  const bool owners_suffice = walk.walk.request().kind == WalkKind::kScan && IsExact(walk) &&
-                              node_.standings().has_nothing_to_say();
-  const auto by = owners_suffice ? cluster::ListedBy::kNextOwners : cluster::ListedBy::kAllMembers;
-  const auto request =
-      node_.BeginList(list.database, list.from, list.until, list.count, levels, by, now);
+  const auto request = node_.BeginList(list.database, list.from, list.until, list.count, levels,
+                                       ListersOf(walk), now);
   if (!request) return Go(id, walk.walk.Failed(ErrorReply(kTooManyRequests)), now);
   listings_.emplace(*request, id);
+}
+
+// Stand-ins matter only while a member is away, or has not got its hints since it was.
+cluster::ListedBy FanOut::ListersOf(const Walk& walk) const {
+  if (walk.walk.request().kind != WalkKind::kScan || !IsExact(walk) ||
+      !node_.standings().has_nothing_to_say())
+    return cluster::ListedBy::kAllMembers;
+  const cluster::Levels& levels = walk.options.levels;
+  const bool lease_suffices = levels.pr == 0 && levels.r <= cluster::MajorityOf(levels.n) &&
+                              node_.teams().are_leases_enabled() &&
+                              node_.peers().version().AllSpeak(cluster::kExactProtocol);
+  return lease_suffices ? cluster::ListedBy::kOneOwner : cluster::ListedBy::kNextOwners;
 }
 
 bool FanOut::IsExact(const Walk& walk) const {

@@ -79,6 +79,7 @@ class FanOut {
   };
 
   void Go(uint64_t id, KeyspaceWalk::Step step, cluster::Time now);
+  cluster::ListedBy ListersOf(const Walk& walk) const;
   bool IsExact(const Walk& walk) const;
   bool BeginAgainSoon(uint64_t id, int64_t patience_ms, cluster::Time now);
   void Ask(uint64_t id, const KeyspaceWalk::Ask& ask, cluster::Time now);

@@ -1,6 +1,7 @@
 #include "server/calls/keyspace_calls.h"
 
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "cluster/base/rendezvous.h"
@@ -31,12 +32,17 @@ void KeyspaceCalls::Walk(Session& session, const Command& command, KeyspaceReque
   const bool is_surveyed =
       request.kind == WalkKind::kDbSize && session.survey == Survey::kKnowsNodes;
   const bool is_of_share = is_surveyed || (is_summed && member_.AddsUp(session));
-  if (session.view != nullptr ||
-      (!request.Flushes() && !is_of_share && MayListLocally(session, now))) {
+  if (session.view != nullptr || (!request.Flushes() && !is_of_share && MayListLocally(session))) {
     const KeyspaceWalk walk(request, session.database, session.protocol,
                             cluster::NextRandom(random_state_));
-    return session.writer().Raw(
-        WalkHere(walk, replica_, session.view, /*in_cluster=*/true, now).bytes);
+    const auto may_show = [&](cluster::ScanPlace from, cluster::ScanPlace until) {
+      return session.view != nullptr ||
+             driver_.node().leases().AllowsAll(from, until, session.present_levels(),
+                                               now.monotonic_us);
+    };
+    if (const auto reply =
+            WalkHere(walk, replica_, session.view, /*in_cluster=*/true, now, std::cref(may_show)))
+      return session.writer().Raw(reply->bytes);
   }
   if (is_of_share) request.share.emplace(member_.MapFor(session));
   fan_out_.BeginWalk(Reserve(session, &command), request, OptionsOf(session),
@@ -54,17 +60,14 @@ void KeyspaceCalls::CountKeys(Session& session, const Command& command, size_t d
   clients_.Hold(session, AwaitsCalls{kNoReply});
 }
 
-// Whether this replica alone may say which keys exist. As a local read, it then has every
-// acknowledged write. It must also have the client's own writes, in case its lease is being
-// revoked. A follower lists a deleted large collection until its sweep ends.
-bool KeyspaceCalls::MayListLocally(Session& session, Now now) {
+// Whether this replica alone may say which keys exist, as far as its leases reach. It must have the
+// client's own writes, in case a lease is being revoked.
+bool KeyspaceCalls::MayListLocally(Session& session) {
   const auto is_here = [this](const cluster::WriteRange& range) {
     return replica_.vnodes().HasReceived(range.partition, {range.actor, range.last});
   };
   return session.replies.awaited() == 0 && driver_.node().routing().IsOneTeam() &&
-         replica_.open_keys().empty() && !replica_.pages().has_sweeps() &&
-         !replica_.block_records().flushing()[session.database] &&
-         driver_.node().leases().AllowsAll(session.present_levels(), now.monotonic_us) &&
+         cluster::ListsOnlyChosenKeys(replica_, session.database) &&
          session.seen.writes().AreAll(is_here);
 }
 

@@ -43,7 +43,7 @@ class KeyspaceCalls {
                  FanOut::Combiner combiner, Now now);
 
  private:
-  bool MayListLocally(Session& session, Now now);
+  bool MayListLocally(Session& session);
   bool IsFlushSloppy(Now now) const;
   void VoidCaches();
 

@@ -186,7 +186,7 @@ void LocalCalls::Walk(Session& session, const Command& command, KeyspaceRequest 
   const KeyspaceWalk walk(request, session.database, session.protocol,
                           cluster::NextRandom(random_state_));
   if (command.HasFlag(kWrite)) executor_.NoteChange();
-  session.writer().Raw(WalkHere(walk, replica_, session.view, /*in_cluster=*/false, now).bytes);
+  session.writer().Raw(WalkHere(walk, replica_, session.view, /*in_cluster=*/false, now)->bytes);
   NoteFlush(request.kind, session.database, now);
 }
 

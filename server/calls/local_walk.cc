@@ -58,8 +58,8 @@ KeyspaceWalk::Page ListHere(const KeyspaceWalk::List& list, cluster::Replica& re
 
 }  // namespace
 
-Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, bool in_cluster,
-               Now now) {
+std::optional<Reply> WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view,
+                              bool in_cluster, Now now, const MayShowPlaces& may_show) {
   KeyspaceWalk::Step step = walk.Begin(false);
   while (!std::holds_alternative<KeyspaceWalk::Done>(step)) {
     if (const auto* flush = std::get_if<KeyspaceWalk::DeleteAll>(&step)) {
@@ -70,6 +70,7 @@ Reply WalkHere(KeyspaceWalk walk, cluster::Replica& replica, KeyView* view, bool
     } else {
       const auto& list = std::get<KeyspaceWalk::List>(step);
       KeyspaceWalk::Page page = ListHere(list, replica, now);
+      if (may_show && !may_show(list.from, page.next)) return std::nullopt;
       if (in_cluster && list.count == 0)
         page.database_keys -= replica.reaper().CountExpired(list.database, now.unix_ms());
       if (view != nullptr) ShowChanges(list, replica, *view, now, page);

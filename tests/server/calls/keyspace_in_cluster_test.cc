@@ -86,6 +86,44 @@ TEST(KeyspaceInCluster, AScanOfManyKeysWaitsOnlyForTheOwnersOfItsPage) {
   EXPECT_EQ(Scan(cluster, nodes[3], "COUNT 10"), all);
 }
 
+class ScanAtOneOwner : public testing::Test {
+ protected:
+  ScanAtOneOwner() {
+    Fill(cluster_, 9, KeysOf(6000));
+    first_ = cluster_.Ask(0, "reader", kScan).elements.at(1).elements.at(0).text;
+    nodes_ = cluster_.NodesFor(first_);
+    cluster_.Advance(10 * kSecondUs);  // until all leases have ended
+  }
+  static constexpr std::string_view kScan = "SCAN 0 COUNT 1";
+
+  ClusterTester cluster_{9};
+  std::string first_;
+  std::vector<size_t> nodes_;
+};
+
+TEST_F(ScanAtOneOwner, NeedsNoOtherNodeUnderALease) {
+  cluster_.Run(nodes_[1], "reader", kScan);
+  cluster_.Advance(10'000);
+  cluster_.at(nodes_[1]).Receive("reader", std::string(kScan) + "\r\n");
+  EXPECT_THAT(cluster_.at(nodes_[1]).Take("reader"), testing::HasSubstr(first_));
+}
+
+TEST_F(ScanAtOneOwner, AsksAllOwnersIfThatOneHasMissedAWrite) {
+  for (const size_t other : {nodes_[0], nodes_[2]}) cluster_.Mute(other, nodes_[1]);
+  ASSERT_EQ(cluster_.Run(nodes_[0], "DEL " + first_), "(integer) 1");
+  EXPECT_THAT(cluster_.Run(nodes_[1], "reader", kScan),
+              testing::Not(testing::HasSubstr('"' + first_ + '"')));
+}
+
+TEST_F(ScanAtOneOwner, AsksTheOthersIfThatOneIsSilent) {
+  for (const size_t silent : nodes_ | std::views::take(3)) {
+    cluster_.Stall(silent);
+    EXPECT_THAT(cluster_.Run(nodes_[3], "reader", kScan), testing::HasSubstr(first_)) << silent;
+    cluster_.Resume(silent, /*with_clock=*/true);
+    cluster_.Advance(5 * kSecondUs);
+  }
+}
+
 TEST(KeyspaceInCluster, AnEmptyOneHasNone) {
   ClusterTester cluster(5);
   EXPECT_EQ(cluster.Run(1, "KEYS *"), "(empty array)");
