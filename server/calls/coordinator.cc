@@ -52,6 +52,7 @@ Coordinator::~Coordinator() {
 std::optional<Run> Coordinator::Begin(const Origin& origin, const Command& command, Args args,
                                       const CallOptions& options, const cluster::SeenOfKeys* seen,
                                       cluster::Time now) {
+  if (CarriesJoinedReads(command)) return AnswerJoinedReads(origin, args, options, seen, now);
   CoordinatedCall& call = calls_.Add(origin, command, args, options);
   const CallId id = call.id;
   if (seen != nullptr && !seen->empty()) call.seen = std::make_unique<cluster::SeenOfKeys>(*seen);
@@ -61,6 +62,18 @@ std::optional<Run> Coordinator::Begin(const Origin& origin, const Command& comma
   Advance(call, Parse(call), now);
   beginning_ = 0;
   return run_of_beginning_;
+}
+
+Run Coordinator::AnswerJoinedReads(const Origin& origin, Args args, const CallOptions& options,
+                                   const cluster::SeenOfKeys* seen, cluster::Time now) {
+  const cluster::SeenOfKeys nothing;
+  CallResult result{origin, {}};
+  ShownEntries shown;
+  joined_reads_.Answer(args, options, seen == nullptr ? nothing : *seen, now, result, shown);
+  const Run run{.reply_bytes = result.reply.bytes.size()};
+  shown.empty() ? results_.push_back(std::move(result))
+                : unreleased_.Delay(std::move(result), shown, now);
+  return run;
 }
 
 // Finds the keys and the operation of a call. Returns its first stage.

@@ -27,6 +27,7 @@
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
 #include "server/calls/holds.h"
+#include "server/calls/joined_reads.h"
 #include "server/calls/key_queue.h"
 #include "server/calls/pending_writes.h"
 #include "server/calls/read_phase.h"
@@ -69,7 +70,8 @@ class Coordinator {
   bool ReadForPeer(const Command& command, Args args, const CallOptions& options,
                    const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
                    ShownEntries& shown) {
-    return reads_.ReadForPeer(command, args, options, seen, now, result, shown);
+    return reads_.ReadForPeer(command, args, options, seen, now, /*names_keys=*/false, result,
+                              shown);
   }
   // Call before the session is destroyed. Its calls go on, but no longer refer to the session.
   void Forget(const cluster::SessionContext& session);
@@ -153,6 +155,8 @@ class Coordinator {
   bool HasWriteBefore(cluster::NodeId gateway, uint64_t sequence) const;
 
  private:
+  Run AnswerJoinedReads(const Origin& origin, Args args, const CallOptions& options,
+                        const cluster::SeenOfKeys* seen, cluster::Time now);
   CallStage Parse(CoordinatedCall& call);
   static CallStage ParseStep(CoordinatedCall& call);
 
@@ -190,6 +194,7 @@ class Coordinator {
                    executor_,
                    config_,
                    {calls_, freshness_, dirty_, queue_, quiet_, holds_, terms_, counts_}};
+  JoinedReadsService joined_reads_{store_, reads_};
   WritePhase writes_{node_,
                      store_,
                      executor_,

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/base/node_id.h"
 #include "resp/reply_writer.h"
 #include "server/client/reply.h"
 #include "server/table/command.h"

@@ -62,11 +62,20 @@ ReplyPlace Pipelines::AddDelayedRead(Session& session, ReplyPlace place,
   return place;
 }
 
+// Whether the command is a read that should wait for the rest of its client's input. If it began
+// now, a batch of the next ones would have to wait for its round trip.
+bool Pipelines::MayLeadBatch(const Session& session, const Command& command) const {
+  return session.has_next_request && command.HasFlag(kReadOnly) && command.parse != nullptr &&
+         session.order.is_idle() && !session.order.is_by_key && !node_.routing().IsOneTeam();
+}
+
 bool Pipelines::Begin(Session& session, ReplyPlace place, const Command& command, Args args,
                       CallOptions options, cluster::Time now) {
   storage::Check(place.line == kNoLine, "a call joins its line when it begins");
   PipelineOrder& order = session.order;
-  if (!order.has_waiting && TryToBegin(order, place, command, args, options, now)) return true;
+  if (!order.has_waiting && !MayLeadBatch(session, command) &&
+      TryToBegin(order, place, command, args, options, now))
+    return true;
   Keep(order, {place, &command, KeptCommand(args, options.request), options});
   return pipelines_.at(session.id).bytes < kLineCreditBytes;
 }

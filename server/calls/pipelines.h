@@ -91,6 +91,7 @@ class Pipelines final : PipelineOrder::View {
   bool TakesFollower(cluster::NodeId node, bool is_detour) const override;
 
   bool FollowsHere(const Session& session, const Command& command, Args args);
+  bool MayLeadBatch(const Session& session, const Command& command) const;
   PipelineOrder* OrderOf(SessionId session);
   Planned Plan(const PipelineOrder& order, const Command& command, Args args,
                const CallOptions& options, cluster::Time now);

@@ -85,8 +85,8 @@ bool ReadPhase::IsOfOneTeam(const OperationRequest& request) const {
 }
 
 bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions& options,
-                            const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
-                            ShownEntries& shown) {
+                            const cluster::SeenOfKeys& seen, cluster::Time now, bool names_keys,
+                            CallResult& result, ShownEntries& shown) {
   if (!ParseLocalRead(command, args, options, now)) return false;
   const auto& keys = local_request_.keys;
   const auto has_seen = [&](const cluster::KeyRef& ref) {
@@ -96,9 +96,11 @@ bool ReadPhase::ReadForPeer(const Command& command, Args args, const CallOptions
   if (!seen.empty() && !std::ranges::all_of(keys, has_seen)) return false;
   // The second round of a validated read counts keys, and shows its client nothing.
   const bool only_confirms = options.wants_version && command.gather == Gather::kSum;
+  const bool tells_gateway = !only_confirms && options.session == nullptr;
+  const bool is_only_key = keys.size() == 1 && !names_keys;
   const auto learn = [&](const cluster::KeyRef& ref, const cluster::Loaded& record) {
-    if (!only_confirms)
-      NoteSeen(ref, cluster::SeenOf(record.container()), nullptr, keys.size() == 1, result);
+    if (tells_gateway)
+      NoteSeen(ref, cluster::SeenOf(record.container()), nullptr, is_only_key, result);
     return parts_.freshness.NoteLocalRead(ref, record, options, now, shown);
   };
   resp::ReplyWriter reply(result.reply.bytes, options.protocol);

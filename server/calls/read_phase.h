@@ -50,9 +50,10 @@ class ReadPhase {
   // Answers a read from this replica alone, or returns false. See Coordinator::ReadLocally.
   bool ReadLocally(const Command& command, Args args, const CallOptions& options, cluster::Time now,
                    resp::ReplyWriter& reply, LocalRead& read);
+  // With `names_keys`, result.seen names even a single key, as the read is one of several.
   bool ReadForPeer(const Command& command, Args args, const CallOptions& options,
-                   const cluster::SeenOfKeys& seen, cluster::Time now, CallResult& result,
-                   ShownEntries& shown);
+                   const cluster::SeenOfKeys& seen, cluster::Time now, bool names_keys,
+                   CallResult& result, ShownEntries& shown);
   // The same for a read that is a call already. Returns its next stage, or nullopt if it has to ask
   // other nodes.
   std::optional<CallStage> ReadCallLocally(CoordinatedCall& call, cluster::Time now);

@@ -3,7 +3,8 @@
 // Each part is read where it is cheapest, and names the version of its keys. When all have
 // answered, the versions are asked for again. If none has changed and no key has an intent, all
 // values were there together between the two rounds. After two failures the read runs as a spanning
-// block, which holds its keys.
+// block, which holds its keys. The parts of a batch at one node go there together
+// (joined_reads.h).
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "server/calls/gather.h"
+#include "server/calls/joined_reads.h"
 #include "server/calls/router.h"
 
 namespace cartwheel::server {
@@ -36,6 +38,7 @@ class ValidatedReads {
   struct Part {
     const Command* command;
     CommandPart words;
+    bool is_joined = false;  // in the present round
   };
   // A client's command, whose parts begin at `first_part`. It has one if `part_of_key` is empty.
   struct Whole {
@@ -44,16 +47,18 @@ class ValidatedReads {
     size_t parts;
     std::vector<size_t> part_of_key{};
   };
+  // The second round reads the parts that their nodes have left in the first.
+  enum class Round : uint8_t { kJoined, kSingle, kConfirms };
   struct Read {
     KeptCommand kept;
     bool is_batch = false;
     int attempts = 0;
     std::vector<Whole> wholes;
     std::vector<Part> parts;
-    std::vector<Reply> replies;    // of the parts
+    std::vector<Reply> replies;    // of the parts; without bytes until they are read
     size_t missing = 0;            // replies of the present round
     bool awaits_own_part = false;  // this node's part had not run when the others were sent
-    bool is_confirming = false;
+    Round round = Round::kJoined;
     bool has_failed = false;
     uint64_t versions = 0;  // the sum of the first round, less that of the second
   };
@@ -61,7 +66,10 @@ class ValidatedReads {
   void Split(Read& read, const Command& command, Args args, const CallOptions& options);
   cluster::NodeId OnePeerFor(const Command& command, Args args);
   std::optional<size_t> PartOfTheMoment(const Read& read) const;
-  void ReadParts(uint64_t id, Read& read, const CallOptions& options, cluster::Time now);
+  void BeginAttempt(uint64_t id, Read& read, CallOptions options, cluster::Time now);
+  void ReadJoined(uint64_t id, Read& read, const CallOptions& options, cluster::Time now);
+  void ReadSingly(uint64_t id, Read& read, CallOptions options, cluster::Time now);
+  static void TakeJoined(Read& read, size_t first, const Reply& reply);
   void Confirm(uint64_t id, Read& read, CallOptions options, cluster::Time now);
   static Reply Combine(Read& read, resp::Protocol protocol);
   void End(uint64_t id, Reply reply);
@@ -72,7 +80,9 @@ class ValidatedReads {
   std::map<uint64_t, Read> reads_;  // by their ids among the Router's attempts
   uint64_t numbers_ = 0;            // for LinePlace
   uint64_t failures_ = 0;
-  std::vector<size_t> key_indexes_;  // scratch, reused
+  std::vector<size_t> key_indexes_;      // scratch, reused
+  std::vector<std::string_view> words_;  // scratch, reused
+  JoinedReadsWriter joined_;             // scratch, reused
 };
 
 }  // namespace cartwheel::server

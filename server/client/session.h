@@ -160,6 +160,7 @@ class Session {
   resp::RequestParser parser;
   PendingInput input;
   bool input_ended = false;
+  bool has_next_request = false;          // input stands behind the request that runs
   const Command* last_command = nullptr;  // nullptr at first, and after an unknown command
   std::vector<std::string> blocked_in;    // the arguments of its last blocking command
   ClientWait wait;

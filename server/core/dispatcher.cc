@@ -179,6 +179,7 @@ size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now
     // As in Redis, an empty line counts as the request whose reply is skipped.
     if (args.empty() && session.reply_mode == ReplyMode::kSkipNext)
       session.reply_mode = ReplyMode::kOn;
+    session.has_next_request = used + session.parser.consumed() < input.size();
     if (!args.empty() && Dispatch(session, args, now) == Fate::kStays) break;
     used += session.parser.consumed();
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "cluster/base/byte_fields.h"
 #include "server/execute/block_step.h"
 #include "server/text/errors.h"
 #include "server/text/text.h"
@@ -12,8 +11,8 @@ namespace cartwheel::server {
 const Command* FindForwarded(Args args) {
   if (args.empty()) return nullptr;
   const Command* command = nullptr;
-  for (const Command* const internal :
-       {&kTransactionBlock, &kSwapBlock, &kLastIds, &kVersions, &kRunStep, &kOtherStep}) {
+  for (const Command* const internal : {&kTransactionBlock, &kSwapBlock, &kLastIds, &kJoinedReads,
+                                        &kVersions, &kRunStep, &kOtherStep}) {
     if (args[0] == internal->name) command = internal;
   }
   if (command == nullptr) command = FindByArgs(args);
@@ -40,8 +39,19 @@ void AppendToTransaction(Args command, std::string& program) {
   for (const std::string_view arg : command) writer.Bytes(arg);
 }
 
+bool TakeFromTransaction(cluster::ByteReader& program, std::vector<std::string_view>& command) {
+  constexpr uint64_t kUsualArgs = 8;
+  if (program.empty()) return false;
+  uint64_t left = program.Varint();
+  program.Require(left > 0);
+  command.clear();
+  command.reserve(std::min(left, kUsualArgs));
+  for (; left > 0 && program.ok(); --left) command.push_back(program.Bytes());
+  return program.ok();
+}
+
 std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) {
-  constexpr uint64_t kUsualCount = 8;  // of commands, and of their arguments
+  constexpr uint64_t kUsualCount = 8;  // of commands
   ForwardedTransaction transaction;
   transaction.commands.reserve(kUsualCount);
   cluster::ByteReader reader(program);
@@ -51,13 +61,7 @@ std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program) 
     reader.Require(database < cluster::kMaxDatabases);
     transaction.watched.push_back({.ref = {database, key}, .state = reader.Bytes()});
   }
-  while (reader.ok() && !reader.empty()) {
-    auto& command = transaction.commands.emplace_back();
-    uint64_t left = reader.Varint();
-    command.reserve(std::min(left, kUsualCount));
-    for (; left > 0 && reader.ok(); --left) command.push_back(reader.Bytes());
-    reader.Require(!command.empty());
-  }
+  while (!reader.empty()) TakeFromTransaction(reader, transaction.commands.emplace_back());
   if (!reader.ok()) return std::nullopt;
   return transaction;
 }

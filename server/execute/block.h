@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/base/byte_fields.h"
 #include "cluster/record/value.h"
 #include "server/ops/parsers.h"
 #include "server/table/command.h"
@@ -61,6 +62,19 @@ inline constexpr Command kBatch = {.name = "batch",
                                    .ordering_of = OrderingOfBatch,
                                    .group = "transactions",
                                    .summary = "Calls of a pipeline that run together."};
+
+// The internal command that carries the reads of a batch which one node answers
+// (calls/joined_reads.h).
+inline constexpr Command kJoinedReads = {.name = "joinedreads",
+                                         .arity = -5,
+                                         .flags = kReadOnly,
+                                         .keys = {.flags = kKeyRo, .count_at = 2},
+                                         .traits = kCarriesBatch,
+                                         .group = "transactions",
+                                         .summary = "Reads of a pipeline that go to one node."};
+inline bool CarriesJoinedReads(const Command& command) {
+  return command.HasTrait(kCarriesBatch) && command.HasFlag(kReadOnly);
+}
 
 // The internal command that confirms a validated read. Only the version in its summary matters.
 inline constexpr Command kVersions = {.name = "versions",
@@ -114,6 +128,8 @@ struct ForwardedTransaction {
 };
 std::string EncodeTransaction(const ForwardedTransaction& transaction);
 void AppendToTransaction(Args command, std::string& program);
+// Takes what AppendToTransaction has appended. Returns false at the end, or if that is malformed.
+bool TakeFromTransaction(cluster::ByteReader& program, std::vector<std::string_view>& command);
 // Returns nullopt if `program` is no encoded transaction. The result has views into `program`.
 std::optional<ForwardedTransaction> DecodeTransaction(std::string_view program);
 

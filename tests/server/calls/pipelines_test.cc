@@ -176,6 +176,40 @@ TEST_F(OverTeams, WaitingWritesAndReadsGoInBatches) {
   EXPECT_GT(batches(), of_writes);
 }
 
+// Returns the replies to GETs of the first keys, and how many calls went to other nodes for them.
+std::pair<std::string, uint64_t> GetAll(ClusterTester& nodes, int keys,
+                                        std::string_view behind = "") {
+  const Router::Hops& hops = nodes.at(0).server().parts().cluster_calls->hops();
+  const uint64_t before = hops.passed_on;
+  std::string lines;
+  for (int i = 0; i < keys; ++i) lines += fmt::format("GET k{}\r\n", i);
+  nodes.at(0).Receive("client", lines.append(behind));
+  nodes.Advance(20 * kMs);
+  return {nodes.at(0).Take("client"), hops.passed_on - before};
+}
+
+TEST_F(OverTeams, TheReadsOfABatchGoToEachNodeAsOneCall) {
+  Load("v");
+  const std::string without_leases = GetAll(nodes_, kKeys).first;
+  const auto [replies, calls] =
+      GetAll(nodes_, kKeys, "EXISTS k1 k2 k3 k4 none\r\nLLEN k1\r\nGET none\r\n");
+  EXPECT_EQ(without_leases.size(), kKeys * std::string_view("$1\r\nv\r\n").size());
+  EXPECT_THAT(replies, testing::StartsWith(without_leases + ":4\r\n-WRONGTYPE"));
+  EXPECT_THAT(replies, testing::EndsWith("\r\n$-1\r\n"));
+  EXPECT_LE(calls, 2 * 4U) << "a read and a confirmation at each peer";
+}
+
+TEST_F(OverTeams, ReadsThatANodeLeavesGoSingly) {
+  constexpr int kLong = 40;
+  std::string wanted;
+  for (int i = 0; i < kLong; ++i) {
+    const size_t bytes = JoinedReadsService::kMostReplyBytes / 8 + static_cast<size_t>(i);
+    nodes_.Run(0, fmt::format("SETRANGE k{} {} x", i, bytes - 1));
+    wanted += fmt::format("${}\r\n{}x\r\n", bytes, std::string(bytes - 1, '\0'));
+  }
+  for (int round = 0; round < 2; ++round) EXPECT_TRUE(GetAll(nodes_, kLong).first == wanted);
+}
+
 TEST_F(OverTeams, OrderKeyNeedsNoBatchAndEndsWithReset) {
   EXPECT_EQ(nodes_.Run(0, "DYN.QUORUM ORDER KEY"), "OK");
   Load("first");
