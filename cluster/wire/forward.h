@@ -165,6 +165,33 @@ constexpr MessageKind<ForwardPart> KindOf(MessageType<92>) {
   return {"ForwardPart", Taker::kServer};
 }
 
+// A coordinator asks the sender of a Forward for a new window, since the command works in slices
+// and has outlasted its window. A sender that has given the command up does not answer.
+struct AskWindow {
+  uint64_t sequence = 0;
+
+  static void Fields(auto& io, auto& m) { io.U64(m.sequence); }
+  bool operator==(const AskWindow&) const = default;
+};
+constexpr MessageKind<AskWindow> KindOf(MessageType<93>) {
+  return {"AskWindow", Taker::kServer};
+}
+
+// The answer to AskWindow. Its fields replace those of the Forward.
+struct NewWindow {
+  uint64_t sequence = 0;
+  int64_t sent_us = 0;
+  int64_t within_us = 0;
+
+  static void Fields(auto& io, auto& m) {
+    io.U64(m.sequence).Microseconds(m.sent_us).Microseconds(m.within_us);
+  }
+  bool operator==(const NewWindow&) const = default;
+};
+constexpr MessageKind<NewWindow> KindOf(MessageType<94>) {
+  return {"NewWindow", Taker::kServer};
+}
+
 // The outcome of a command, for the nodes that handle its reply. It is sent beside the reply's
 // bytes, so that only the client has to parse these. The numbers are part of the protocol.
 enum class Status : uint8_t {

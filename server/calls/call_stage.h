@@ -29,8 +29,9 @@ enum class CallStage : uint8_t {
   kBlockRuns,
   kWriteSlice,  // writes one slice of a large collection
   kAwaitsSlice,
-  kHasWritten,  // has ended; its reply waits in PendingWrites until other nodes have its writes
-  kHasReply,    // has ended; its reply is handed on at once
+  kAwaitsWindow,  // waits until its gateway lets the slices go on (window_waits.h)
+  kHasWritten,    // has ended; its reply waits in PendingWrites until other nodes have its writes
+  kHasReply,      // has ended; its reply is handed on at once
 };
 
 constexpr bool MayFollow(CallStage stage, CallStage next) {
@@ -65,8 +66,10 @@ constexpr bool MayFollow(CallStage stage, CallStage next) {
     case kBlockIsReady:
       return has_lost_term || is(kAwaitsQuiet, kAwaitsBlock, kBlockRuns, kHasReply);
     case kBlockRuns: return is(kAskForTerm, kRead, kHasWritten, kHasReply);
-    case kWriteSlice: return is(kParked, kAskForTerm, kWriteSlice, kAwaitsSlice, kHasReply);
-    case kAwaitsSlice: return is(kWriteSlice, kHasReply);
+    case kWriteSlice:
+      return is(kParked, kAskForTerm, kWriteSlice, kAwaitsSlice, kAwaitsWindow, kHasReply);
+    case kAwaitsSlice:
+    case kAwaitsWindow: return is(kWriteSlice, kHasReply);
     case kHasWritten:
     case kHasReply: return false;
   }

@@ -105,6 +105,10 @@ void ClusterCalls::OnMessage(cluster::NodeId from, const cluster::Message& messa
     router_.On(from, *reply, time);
   } else if (const auto* const part = std::get_if<cluster::ForwardPart>(&message)) {
     forwarded_.On(from, *part);
+  } else if (const auto* const asked = std::get_if<cluster::AskWindow>(&message)) {
+    forwarded_.On(from, *asked, time);
+  } else if (const auto* const window = std::get_if<cluster::NewWindow>(&message)) {
+    forwarded_.On(from, *window, time);
   } else if (const auto* const question = std::get_if<cluster::AwaitWrites>(&message)) {
     coordinator_.dirty_reads().On(from, *question);
   } else if (const auto* const answer = std::get_if<cluster::WritesEnded>(&message)) {

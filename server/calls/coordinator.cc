@@ -138,6 +138,7 @@ void Coordinator::Advance(CoordinatedCall& call, CallStage next, cluster::Time n
       case kAwaitsBlock: return terms_.LeaveTerm(call);  // so that it delays no take-over
       case kAwaitsLease: return reads_.AwaitLease(call, now);
       case kAwaitsCopy: return reads_.AwaitCopy(call);
+      case kAwaitsWindow: return windows_.Await(call, now);
       case kBlockIsReady: return ready_.push_back(call.id);
       case kIsRelayed: return relays_.push_back(call.id);
       case kNew:
@@ -266,9 +267,22 @@ void Coordinator::On(const ForRelay& relay, CallResult result, cluster::Time now
   Advance(call, CallStage::kHasReply, now);
 }
 
+std::optional<ForRelay> Coordinator::RenewWindow(cluster::NodeId gateway, uint64_t sequence,
+                                                 int64_t until_us, cluster::Time now) {
+  for (const auto& [id, call] : calls_.all()) {
+    const auto* const peer = std::get_if<ForPeer>(&call->result.origin);
+    if (peer == nullptr || peer->gateway != gateway || peer->sequence != sequence) continue;
+    call->options.until_us = std::max(call->options.until_us, until_us);
+    if (call->stage == CallStage::kIsRelayed) return ForRelay{id};
+    if (call->stage == CallStage::kAwaitsWindow) windows_.OnWindow(*call, now);
+  }
+  return std::nullopt;
+}
+
 int64_t Coordinator::NextDeadline() const {
-  return std::min({reads_.NextDeadline(), holds_.NextDeadline(), terms_.NextDeadline(),
-                   unreleased_.NextDeadline(), relays_.empty() ? INT64_MAX : 0});
+  return std::min({reads_.NextDeadline(), windows_.NextDeadline(), holds_.NextDeadline(),
+                   terms_.NextDeadline(), unreleased_.NextDeadline(),
+                   relays_.empty() ? INT64_MAX : 0});
 }
 
 bool Coordinator::Resume(cluster::Time now) {
@@ -292,7 +306,14 @@ bool Coordinator::Resume(cluster::Time now) {
     if (call.under_term) call.under_term->until_us = terms_.EndOfWait(call, now);
     Advance(call, CallStage::kStart, now);
   }
-  if (!after_copies.empty() || !after_quiet.empty() || !after_blocks.empty()) return true;
+  const std::vector<WindowWaits::Due> after_windows = windows_.TakeDue(now);
+  for (const auto& [id, has_window] : after_windows) {
+    CoordinatedCall& call = calls_.at(id);
+    Advance(call, has_window ? CallStage::kWriteSlice : call.Fail(ErrorReply(kSlicesGivenUp)), now);
+  }
+  if (!after_copies.empty() || !after_quiet.empty() || !after_blocks.empty() ||
+      !after_windows.empty())
+    return true;
   const auto ask = [&](CallId id) { Advance(calls_.at(id), CallStage::kAskForTerm, now); };
   if (terms_.AskAgain(ask, now)) return true;
   const std::set<CallId> resumed = queue_.TakeResumed();

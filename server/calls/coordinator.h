@@ -32,6 +32,7 @@
 #include "server/calls/pending_writes.h"
 #include "server/calls/read_phase.h"
 #include "server/calls/term_phase.h"
+#include "server/calls/window_waits.h"
 #include "server/calls/write_phase.h"
 #include "server/client/key_map.h"
 #include "server/config/config.h"
@@ -118,8 +119,8 @@ class Coordinator {
 
   // Call OnPagesReady when work on the pages of a large collection has ended. The next Resume then
   // starts the parked calls again. Resume also continues the calls that wait for a term, for open
-  // keys, for spanning blocks or for another region's copy, and returns whether it has continued
-  // any call.
+  // keys, for spanning blocks, for a window or for another region's copy, and returns whether it
+  // has continued any call.
   void OnPagesReady() { queue_.OnPagesReady(); }
   bool Resume(cluster::Time now);
   // Returns the next time at which Resume has to be called.
@@ -129,6 +130,7 @@ class Coordinator {
   void Postpone(int64_t by_us) {
     terms_.Postpone(by_us);
     unreleased_.Postpone(by_us);
+    windows_.Postpone(by_us);
   }
 
   // Returns the next call that has to be sent to its `relay_to` with the origin ForRelay, or
@@ -136,6 +138,12 @@ class Coordinator {
   // one.
   const CoordinatedCall* NextRelay();
   void On(const ForRelay& relay, CallResult result, cluster::Time now);
+  // Call when the node that runs a relayed call has asked for a new window.
+  void AskForWindow(const ForRelay& relay) { windows_.Ask(calls_.at(relay.call)); }
+  // Gives a call of `gateway` a new window. Returns the origin of its relay, which needs the window
+  // too, or nullopt if the call is not relayed.
+  std::optional<ForRelay> RenewWindow(cluster::NodeId gateway, uint64_t sequence, int64_t until_us,
+                                      cluster::Time now);
   void CountSloppyInUpgrade() { ++counts_.sloppy_in_upgrade; }
   void CountLoneReads(uint64_t keys) { counts_.lone_reads += keys; }
   void CountSloppyByWish() { ++counts_.sloppy_by_wish; }
@@ -187,6 +195,7 @@ class Coordinator {
   Freshness freshness_{node_, store_};
   KeyQueue queue_{node_, store_, calls_};
   QuietQueue quiet_{node_};
+  WindowWaits windows_{node_, config_};
   Holds holds_{node_.ring(), store_.block_records(), config_, counts_};
   TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, quiet_, counts_}};
   ReadPhase reads_{node_,

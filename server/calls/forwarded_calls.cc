@@ -14,7 +14,7 @@ namespace {
 // Returns the time from which the command must change nothing. `sent_us` is the gateway's estimate
 // of this node's clock. If it lies in the future, this machine and its clock have stood still, and
 // the message may be of any age. The result is then 0, so the command is too late.
-int64_t UntilOf(const cluster::Forward& message, cluster::Time now) {
+int64_t UntilOf(const auto& message, cluster::Time now) {
   constexpr int64_t kDriftUs = 100'000;
   const bool stood_still = message.sent_us > now.monotonic_us + kDriftUs;
   return stood_still ? 0 : message.sent_us + message.within_us;
@@ -167,6 +167,17 @@ std::optional<Run> ForwardedCalls::AnswerAtOnce(const Origin& origin, const Comm
   read_.reply.bytes.clear();
   if (read_.reply.bytes.capacity() > kMostKeptBytes) read_.reply.bytes.shrink_to_fit();
   return run;
+}
+
+void ForwardedCalls::On(cluster::NodeId from, const cluster::AskWindow& asked, cluster::Time now) {
+  if (const auto relay = router_.forwarder().On(from, asked, now.monotonic_us))
+    coordinator_.AskForWindow(*relay);
+}
+
+void ForwardedCalls::On(cluster::NodeId from, const cluster::NewWindow& window, cluster::Time now) {
+  const int64_t until_us = UntilOf(window, now);
+  if (const auto relay = coordinator_.RenewWindow(from, window.sequence, until_us, now))
+    router_.forwarder().PassWindowOn(*relay, until_us, now.monotonic_us);
 }
 
 void ForwardedCalls::OnPing(cluster::NodeId gateway, cluster::Time now) {

@@ -31,6 +31,9 @@ class ForwardedCalls {
 
   void On(cluster::NodeId from, const cluster::Forward& message, cluster::Time now);
   void On(cluster::NodeId from, const cluster::ForwardPart& part) { arrived_.On(from, part); }
+  // The windows of sliced writes (window_waits.h), at the gateway and at the coordinator.
+  void On(cluster::NodeId from, const cluster::AskWindow& asked, cluster::Time now);
+  void On(cluster::NodeId from, const cluster::NewWindow& window, cluster::Time now);
   // Call when `gateway` sends a Ping, as it does while it waits for a reply. If one of its calls
   // has been here for an rpc timeout, this node tells the gateway that it is still at work. A call
   // can take that long without any long turn: it may work in slices, or wait for a busy node.

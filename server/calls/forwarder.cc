@@ -247,6 +247,40 @@ void Forwarder::Committed() {
   for (const uint64_t sequence : unsent) End(sequence, UnsentReply());
 }
 
+// ---- new windows
+
+std::optional<ForRelay> Forwarder::On(cluster::NodeId from, const cluster::AskWindow& asked,
+                                      int64_t now_us) {
+  const auto found = sent_.find(asked.sequence);
+  if (found == sent_.end() || found->second.call.to != from) return std::nullopt;
+  Tracked& tracked = found->second;
+  if (tracked.call.options.until_us == INT64_MAX) {
+    Renew(asked.sequence, tracked, OpenWindow(from, tracked.needs_us, now_us), now_us);
+    return std::nullopt;
+  }
+  const auto* const relay = std::get_if<ForRelay>(&tracked.call.origin);
+  return relay == nullptr ? std::nullopt : std::optional(*relay);
+}
+
+void Forwarder::PassWindowOn(const ForRelay& relay, int64_t until_us, int64_t now_us) {
+  for (auto& [sequence, tracked] : sent_) {
+    const auto* const origin = std::get_if<ForRelay>(&tracked.call.origin);
+    if (origin == nullptr || origin->call != relay.call) continue;
+    tracked.call.options.until_us = until_us;
+    return Renew(sequence, tracked, WindowOfRelay(tracked.call, now_us), now_us);
+  }
+}
+
+// The question shows that the command advances, so the wait for its reply begins anew.
+void Forwarder::Renew(uint64_t sequence, Tracked& tracked, const Window& window, int64_t now_us) {
+  if (tracked.is_cut_off || window.length_us == 0) return;
+  tracked.window.safe_us = std::max(tracked.window.safe_us, window.safe_us);
+  tracked.patient_until_us = std::max(tracked.patient_until_us, now_us + patience_us());
+  tracked.began_us = now_us;
+  node_.peers().SendAnyway(tracked.call.to,
+                           cluster::NewWindow{sequence, window.their_start_us, window.length_us});
+}
+
 // ---- replies
 
 std::optional<Origin> Forwarder::OnReply(cluster::NodeId from, const cluster::ForwardReply& message,

@@ -3,7 +3,7 @@
 // A write may run only within a short window of time (cluster::Forward). So when its coordinator
 // falls silent, the client is told UNCERTAIN as soon as the window has closed. If a busy
 // coordinator reads a write after the window, it does nothing, and the write is sent again with a
-// longer window.
+// longer window. A write in slices gets one window after the other (window_waits.h).
 //
 // A command with long arguments waits until these have gone ahead (long_arguments.h), and so do the
 // commands that follow it in its line. Its window opens only then.
@@ -74,6 +74,11 @@ class Forwarder {
   // written.
   std::optional<Origin> OnReply(cluster::NodeId from, const cluster::ForwardReply& message,
                                 const ReplySummary& summary, int64_t now_us);
+  // Gives a command that is still awaited a new window. If this node only relays the command, it
+  // has no window to give. It then returns the command's origin, whose sender has to be asked.
+  std::optional<ForRelay> On(cluster::NodeId from, const cluster::AskWindow& asked, int64_t now_us);
+  // Passes on the new window that the sender of a relayed command has given.
+  void PassWindowOn(const ForRelay& relay, int64_t until_us, int64_t now_us);
   // Call after the turn's commit. Sends the commands that were held back so that the copies of this
   // turn's writes are sent before them.
   void Committed();
@@ -107,8 +112,8 @@ class Forwarder {
   };
   struct Tracked {
     Call call;
-    uint64_t number = 0;  // numbers the commands in the order in which they were given to Forward
-    int64_t began_us = 0;
+    uint64_t number = 0;   // numbers the commands in the order in which they were given to Forward
+    int64_t began_us = 0;  // or when it has last got a new window
     int64_t patient_until_us = 0;  // when the wait for the reply ends; PatientUntil may extend it
     int64_t needs_us = 0;  // the length of window that the command needs when it is sent next
     int64_t sent_us = 0;   // when the command was last sent, or 0 if it has not been sent yet
@@ -133,6 +138,7 @@ class Forwarder {
                 const CallOptions& options);
   Window OpenWindow(cluster::NodeId to, int64_t length_us, int64_t now_us) const;
   Window WindowOfRelay(const Call& call, int64_t now_us) const;
+  void Renew(uint64_t sequence, Tracked& tracked, const Window& window, int64_t now_us);
   bool HasOtherWay(const Call& call) const;
   void Begin(Tracked&& tracked, int64_t now_us);
   bool MustWait(const Call& call);

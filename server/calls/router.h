@@ -96,6 +96,7 @@ class Router {
 
   DecisionAttempts& attempts() { return attempts_; }
   const DecisionAttempts& attempts() const { return attempts_; }
+  Forwarder& forwarder() { return forwarder_; }
   const Forwarder& forwarder() const { return forwarder_; }
   const Hops& hops() const { return hops_; }
   const cluster::Tagging& tagging() const { return cluster_.tagging; }

@@ -154,6 +154,10 @@ CallStage WritePhase::WriteSlice(CoordinatedCall& call, cluster::Time now) {
     call.under_term->until_us = parts_.terms.EndOfWait(call, now);
     return CallStage::kAskForTerm;
   }
+  // A gateway of release 0.4 gives no new window, so its command goes on without one.
+  if (now.monotonic_us >= call.options.until_us &&
+      node_.peers().version().AllSpeak(cluster::kExactProtocol))
+    return CallStage::kAwaitsWindow;
   const SlicedWrite::Slice slice = call.sliced->Next(now.unix_ms);
   const auto is_shared = [&call](const cluster::KeyRef& ref) { return call.kept.Shares(ref.key); };
   if (call.sliced->source().unread.empty() && std::ranges::none_of(call.request.keys, is_shared)) {

@@ -25,7 +25,7 @@ namespace cartwheel::server {
 
 inline constexpr Failure kSlicesGivenUp = {
     "TRYAGAIN the command was given up, and changed nothing: one of its keys was evicted, flushed "
-    "or moved meanwhile, or could not be read or stored",
+    "or moved meanwhile, or could not be read or stored, or a node did not answer",
     Status::kRetry};
 
 // About how many bytes of items one slice has.

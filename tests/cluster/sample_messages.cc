@@ -231,6 +231,8 @@ std::vector<Message> SampleMessages() {
       AwaitWrites{300},
       WritesEnded{300},
       ForwardPart{.number = 7, .total_bytes = 9, .offset = 5, .bytes = "part"},
+      AskWindow{300},
+      NewWindow{.sequence = 300, .sent_us = 5'000'000, .within_us = 250'000},
       Forward{.arguments = {"set", "k", ""}, .is_exact = true, .parts = 7, .long_sizes = {0, 0, 9}},
       UsedEarlier{.hash = 1, .idle_s = 1000},
       UsedEarlier{.hash = 2, .frequency = 255},

@@ -156,6 +156,65 @@ TEST_F(LargeInACluster, ARenameTakesOrderAndExpiryAlong) {
   EXPECT_EQ(Run("EXISTS k", 2), "(integer) 0");
 }
 
+// The client's node owns no key, and the copy takes several windows of its Forward.
+class LongCopy : public LargeInACluster {
+ protected:
+  static constexpr size_t kGateway = 3;
+
+  LongCopy() : LargeInACluster(4) {
+    Run("SADD k" + NumberedItems(0, 6000));
+    cluster_.Advance(kSecond);
+  }
+  void Begin() {
+    At(kGateway).Receive("copies", "COPY k {k}new\r\n");
+    for (int i = 0; i < 10; ++i) Step();
+  }
+  // Each message takes a step, so that the slices take time.
+  void Step() {
+    for (size_t node = 0; node < nodes_.size(); ++node) At(node).Advance(5'000);
+    cluster_.Hop();
+  }
+  std::string AwaitReply() {
+    std::string reply;
+    for (int i = 0; i < 10'000 && reply.empty(); ++i) {
+      Step();
+      reply = At(kGateway).Take("copies");
+    }
+    return reply;
+  }
+  void ExpectWholeCopy() {
+    const int64_t began_us = At(kGateway).now().monotonic_us;
+    EXPECT_EQ(AwaitReply(), ":1\r\n");
+    EXPECT_GT(At(kGateway).now().monotonic_us - began_us, kSecond / 2);
+    EXPECT_EQ(Run("SCARD {k}new"), "(integer) 6000");
+  }
+};
+
+TEST_F(LongCopy, GoesOnWhileItsGatewayWaits) {
+  Begin();
+  ExpectWholeCopy();
+}
+
+TEST_F(LongCopy, GoesOnThroughARelay) {
+  cluster_.Cut(nodes_[kGateway], nodes_[0]);
+  cluster_.Advance(kSecond);
+  Begin();
+  ExpectWholeCopy();
+}
+
+TEST_F(LongCopy, ChangesNothingAfterItsClientGotUncertain) {
+  Begin();
+  for (size_t owner = 0; owner < kGateway; ++owner) {
+    cluster_.Mute(nodes_[owner], nodes_[kGateway]);
+    cluster_.Mute(nodes_[kGateway], nodes_[owner]);
+  }
+  EXPECT_THAT(AwaitReply(), HasSubstr("UNCERTAIN"));
+  cluster_.Advance(3 * kSecond);
+  EXPECT_EQ(Run("EXISTS {k}new"), "(integer) 0");
+  EXPECT_EQ(Run("COPY k {k}new"), "(integer) 1");
+  EXPECT_EQ(Run("SCARD {k}new"), "(integer) 6000");
+}
+
 TEST_F(LargeInACluster, APipelineKeepsItsOrder) {
   Run("ZADD k" + NumberedItems(0, 500, true));
   At(0).Receive("client", "ZRANK k m7\r\nSET k v\r\nGET k\r\n");
