@@ -199,7 +199,8 @@ constexpr Option kOptions[] = {
      "they flush the log."},
     {"rdb-format", kStorage, kAnyTime, ChoiceField<RdbFormat>{&Config::rdb_format, kRdbFormats},
      "The server for which exports and DUMP are made. It matters only for hashes whose fields "
-     "expire, and for streams with idempotent producers or a text of 16,378 or 2,097,146 bytes."},
+     "expire, and for streams with consumers, idempotent producers or a text of 16,378 or "
+     "2,097,146 bytes."},
     {"backup", kStorage, kAtStart, TextField{&Config::backup, kPath},
      "Where the cluster writes its backups: a directory that all nodes share, s3://BUCKET/PREFIX, "
      "or "

@@ -62,6 +62,7 @@ EncodingLimits EncodingsOf(const Config& config) {
           .stream_bytes = config.stream_node_max_bytes,
           .has_short_back_lengths = config.rdb_format != RdbFormat::kRedis70,
           .has_hashes_of_valkey = config.rdb_format == RdbFormat::kValkey9,
+          .has_active_times = config.rdb_format != RdbFormat::kRedis70,
           .has_producers = config.rdb_format == RdbFormat::kRedis88};
 }
 

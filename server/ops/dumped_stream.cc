@@ -378,6 +378,14 @@ void DumpedStreamReader::Add(const StreamItem& item) {
 
 }  // namespace
 
+bool IsLostInDump(const cluster::Item& item, const EncodingLimits& limits) {
+  const cluster::StreamPart part = cluster::PartOfStreamItem(item.name);
+  if (part == cluster::StreamPart::kProducer) return !limits.has_producers;
+  if (part != cluster::StreamPart::kConsumer || limits.has_active_times) return false;
+  const StreamConsumer consumer = ConsumerIn(item);
+  return consumer.active_ms != consumer.seen_ms;  // a reader takes the one for the other
+}
+
 void AppendDumpedStream(cluster::Collection& items, const EncodingLimits& limits,
                         std::string& out) {
   const RdbObject form = FormOfStream(StreamProducers(items, /*now_ms=*/0).is_used(), limits);

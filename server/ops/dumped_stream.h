@@ -31,10 +31,13 @@ constexpr bool IsStream(RdbObject object) {
 }
 
 // Every later version reads the form of Redis 7.0. It lacks the time at which a consumer was last
-// active, and the idempotent producers.
+// active, which came with Redis 7.2, and the idempotent producers.
 constexpr RdbObject FormOfStream(bool has_producers, const EncodingLimits& limits) {
-  return has_producers && limits.has_producers ? RdbObject::kStream4 : RdbObject::kStream2;
+  if (has_producers && limits.has_producers) return RdbObject::kStream4;
+  return limits.has_active_times ? RdbObject::kStream3 : RdbObject::kStream2;
 }
+// Whether a dump loses this item of a stream, or a part of it.
+bool IsLostInDump(const cluster::Item& item, const EncodingLimits& limits);
 void AppendDumpedStream(cluster::Collection& items, const EncodingLimits& limits, std::string& out);
 
 // The parts of a dump, for a stream that is not in memory as a whole.

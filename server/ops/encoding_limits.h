@@ -19,7 +19,8 @@ struct EncodingLimits {
   // By rdb-format.
   bool has_short_back_lengths = false;  // see listpack.h
   bool has_hashes_of_valkey = false;
-  bool has_producers = false;  // of streams
+  bool has_active_times = false;  // of the consumers of streams
+  bool has_producers = false;     // of streams
 
   bool operator==(const EncodingLimits&) const = default;
 };

@@ -59,6 +59,7 @@ std::optional<std::string> ForeignType(RdbObject object, uint64_t version) {
 
 uint64_t RdbVersionFor(RdbObject object) {
   switch (object) {
+    case RdbObject::kStream3: return 11;       // Redis 7.2
     case RdbObject::kHashExpiring: return 12;  // Redis 7.4
     case RdbObject::kStream4: return 13;       // Redis 8.6
     case RdbObject::kHashExpiringInValkey: return kValkey9RdbVersion;

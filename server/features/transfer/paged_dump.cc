@@ -26,6 +26,7 @@ void PagedDump::Count(cluster::Container& page) {
 void PagedDump::CountOfStream(const cluster::Item& item) {
   const cluster::StreamPart part = cluster::PartOfStreamItem(item.name);
   stream_.has_producers |= part == cluster::StreamPart::kProducer;
+  stream_.has_losses |= IsLostInDump(item, limits_);
   if (part != cluster::StreamPart::kEntry) return;
   const StreamEntry entry = EntryIn(item);
   if (stream_.length++ == 0) stream_.first_id = entry.id;

@@ -27,6 +27,8 @@ class PagedDump {
   // Count and Append remove the items from `page` that the root hides.
   void Count(cluster::Container& page);
   bool has_expiring_fields() const { return first_expiry_ != cluster::kNoExpiry; }
+  // Whether the value is a stream of which the dump loses something. Call it after Begin.
+  bool has_losses() const { return type_ == cluster::Type::kStream && stream_.has_losses; }
   // Returns the beginning of the value, with its type, or "" if there are no items.
   std::string Begin(bool with_field_expiries);
   void Append(cluster::Container& page, std::string& out);
@@ -50,6 +52,7 @@ class PagedDump {
 
   struct OfStream {
     bool has_producers = false;
+    bool has_losses = false;
     uint64_t nodes = 0;
     uint64_t length = 0;
     uint64_t appended = 0;

@@ -30,7 +30,17 @@ bool HidesSiblings(const cluster::Container& container, int64_t time_ms) {
   });
 }
 
+bool HasLossesInDump(cluster::Collection& stream, const EncodingLimits& limits) {
+  bool has_losses = false;
+  stream.ForEach([&](const cluster::Item& item) { has_losses |= IsLostInDump(item, limits); });
+  return has_losses;
+}
+
 }  // namespace
+
+void RdbWriter::Losses::Note(const cluster::KeyRef& ref) {
+  if (keys++ == 0) first_key = NameOfKey(ref.database, ref.key);
+}
 
 RdbWriter::RdbWriter(Options options, std::string_view functions) : options_(std::move(options)) {
   const bool is_for_valkey = options_.limits.has_hashes_of_valkey && !options_.note_field_expiries;
@@ -62,8 +72,7 @@ void RdbWriter::AddRecord(const cluster::KeyRef& ref, int64_t time_ms) {
   std::string text;
   const auto value = cluster::ShownValue(container_, time_ms, text);
   if (!value) return;
-  if (HidesSiblings(container_, time_ms) && keys_with_siblings_++ == 0)
-    first_with_siblings_ = NameOfKey(ref.database, ref.key);
+  if (HidesSiblings(container_, time_ms)) of_siblings_.Note(ref);
   value_.clear();
   if (value->type == cluster::Type::kString) {
     if (!value->is_plain()) text = cluster::WholeBytesOf(*value);
@@ -75,6 +84,8 @@ void RdbWriter::AddRecord(const cluster::KeyRef& ref, int64_t time_ms) {
   } else if (container_.paging) {
     large_ = Large{PagedDump(container_, options_.limits, value->bytes), value->expire_at};
   } else if (cluster::SmallCollection items(&container_, value->type, {}); items.size() > 0) {
+    if (value->type == cluster::Type::kStream && HasLossesInDump(items, options_.limits))
+      of_streams_.Note(ref);
     AddPayload(ref, value->expire_at, EncodeRedisDump(*value, &items, options_.limits));
   }
 }
@@ -88,6 +99,7 @@ void RdbWriter::AddOfLarge(const cluster::KeyRef& ref, const Piece& piece) {
     if (beginning.empty()) return large_.reset();
     if (options_.note_field_expiries && dump.has_expiring_fields())
       options_.note_field_expiries({ref.database, std::string(ref.key)});
+    if (dump.has_losses()) of_streams_.Note(ref);
     AddKey(ref, large_->expire_at, beginning);
   }
   if (piece.kind == Piece::Kind::kPage) return dump.Append(page, out_);
@@ -134,10 +146,17 @@ void RdbWriter::End() {
 }
 
 std::string RdbWriter::DescribeDropped() const {
-  if (keys_with_siblings_ == 0) return "";
-  return fmt::format(
-      "an RDB file has only the value that GET shows. Keys with other siblings: {}, such as {}",
-      keys_with_siblings_, first_with_siblings_);
+  std::string text;
+  const auto add = [&text](std::string_view what, const Losses& losses) {
+    if (losses.keys == 0) return;
+    text += fmt::format("{}{}: {}, such as {}", text.empty() ? "" : "; ", what, losses.keys,
+                        losses.first_key);
+  };
+  add("an RDB file has only the value that GET shows. Keys with other siblings", of_siblings_);
+  add("only rdb-format redis-8.8 has all of a stream. Streams that lose idempotent producers, or "
+      "the times at which consumers were active",
+      of_streams_);
+  return text;
 }
 
 std::string RdbWriter::Take() {

@@ -36,7 +36,7 @@ class RdbWriter {
   size_t waiting_bytes() const { return out_.size(); }
   bool is_done() const { return is_done_; }
   uint64_t keys() const { return keys_; }
-  // Tells of the strings whose other siblings are not in the file, or is empty.
+  // Tells of the keys that are not whole in the file, or is empty.
   std::string DescribeDropped() const;
   const std::string& error() const { return error_; }  // it is final
 
@@ -45,6 +45,13 @@ class RdbWriter {
     PagedDump dump;
     cluster::ExpireAt expire_at;
     bool has_begun = false;
+  };
+
+  struct Losses {
+    uint64_t keys = 0;
+    std::string first_key{};
+
+    void Note(const cluster::KeyRef& ref);
   };
 
   void AddRecord(const cluster::KeyRef& ref, int64_t time_ms);
@@ -57,8 +64,8 @@ class RdbWriter {
   std::optional<cluster::Database> database_;
   std::optional<Large> large_;  // the collection whose pages come next, unless they are hidden
   uint64_t keys_ = 0;
-  uint64_t keys_with_siblings_ = 0;
-  std::string first_with_siblings_;
+  Losses of_siblings_;
+  Losses of_streams_;
   bool is_done_ = false;
   std::string error_;
   cluster::Container container_;  // a reused buffer, as is the next

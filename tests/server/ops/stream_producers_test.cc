@@ -58,6 +58,21 @@ TEST(StreamProducers, RestoreTakesThemFromRedisAndOnlyThenXInfoHasTheirFields) {
                         R"("iids-added" 1 "iids-duplicates" 1)"));
 }
 
+TEST(StreamProducers, ADumpWithoutThemHasTheTimesOfConsumersUnlessItIsForRedis70) {
+  for (const std::string format : {"redis-7.0", "redis-8.8", "valkey-9.1"}) {
+    ServerTester redis;
+    redis.Run("client", "CONFIG SET rdb-format " + format);
+    redis.Run("client", "XGROUP CREATE s g 0 MKSTREAM");
+    redis.Run("client", "XGROUP CREATECONSUMER s g c");
+    const std::string payload = redis.Send("client", "DUMP s").text;
+    ASSERT_EQ(redis.SendArgs("client", {"RESTORE", "copy", "0", payload}).text, "OK");
+    EXPECT_EQ(
+        redis.Run("client", "XINFO CONSUMERS copy g") == redis.Run("client", "XINFO CONSUMERS s g"),
+        format != "redis-7.0")
+        << format;
+  }
+}
+
 TEST(StreamProducers, ADumpHasThemInTheirOrderIfItIsForRedis88) {
   ServerTester redis;
   redis.Run("client", "XGROUP CREATE s g 0 MKSTREAM");

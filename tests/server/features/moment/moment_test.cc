@@ -74,6 +74,26 @@ class MomentOf : public testing::TestWithParam<size_t> {
 INSTANTIATE_TEST_SUITE_P(Nodes, MomentOf, testing::Values(1, 3, 5),
                          testing::PrintToStringParamName());
 
+TEST_P(MomentOf, CountsTheStreamsOfWhichItsFormatLosesSomething) {
+  nodes_.Ask(0, "XADD whole * f v");
+  nodes_.Ask(0, "XGROUP CREATE consumed g 0 MKSTREAM");
+  nodes_.Ask(0, "XGROUP CREATECONSUMER consumed g c");
+  for (int i = 0; i < 50; ++i)  // enough for pages
+    nodes_.Ask(0, fmt::format("XADD produced IDMP p {} * f {}", i, std::string(500, 'v')));
+  ASSERT_EQ(TryToTake(0), "");
+  const std::string pieces = Read(Reading::kKeys);
+  const auto dropped_by = [&](RdbFormat format) {
+    Config config;
+    config.rdb_format = format;
+    RdbWriter rdb({EncodingsOf(config)}, EncodeFunctionsDump({}));
+    rdb.AddPieces(pieces, moment_->time_ms());
+    return rdb.DescribeDropped();
+  };
+  EXPECT_THAT(dropped_by(RdbFormat::kRedis70), HasSubstr(": 2, such as"));
+  EXPECT_THAT(dropped_by(RdbFormat::kValkey9), HasSubstr(": 1, such as"));
+  EXPECT_EQ(dropped_by(RdbFormat::kRedis88), "");
+}
+
 TEST_P(MomentOf, HasEachBlockWholeWheneverItBegins) {
   const std::string script = R"(EVAL "for i = 1, 4 do redis.call('incr', KEYS[i]) end" 4 a b c d)";
   nodes_.Ask(0, script);
