@@ -196,7 +196,8 @@ void SpaceLimits::EndTurn(bool /*has_own_replies*/, Now now) {
   NoteEvicted(eviction.TakeEvicted());
   cluster::SharedEviction::Need need;
   if (config_.memory_only() && config_.max_memory() != 0) {
-    const uint64_t in_use = usage.bytes_in_use + std::min(index_bytes_, config_.max_memory() / 2);
+    const uint64_t in_use =
+        usage.bytes_in_use + std::min(AllIndexBytes(), config_.max_memory() / 2);
     need.bytes = static_cast<int64_t>(in_use) -
                  static_cast<int64_t>(EvictionTarget::StartOf(config_.max_memory()));
     need.is_full = in_use >= config_.max_memory();

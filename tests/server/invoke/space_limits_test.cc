@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/server/cluster_tester.h"
+#include "tests/server/large_collections.h"
 #include "tests/server/server_tester.h"
 
 namespace cartwheel::server::space_limits_test {
@@ -325,6 +327,24 @@ TEST(InMemory, ObjectTellsHowKeysWereUsed) {
   redis.Run("a", "GET l");
   EXPECT_EQ(redis.Run("a", "OBJECT FREQ l"), "(integer) 7");
   EXPECT_THAT(redis.Run("a", "OBJECT IDLETIME l"), HasSubstr("LFU maxmemory policy is selected"));
+}
+
+TEST(SpaceLimitsInACluster, ACacheInMemoryCountsItsOrderIndexes) {
+  ClusterTester nodes(3);
+  nodes.Run(0, "ZADD k" + NumberedItems(0, 4000, true));
+  nodes.Advance(2'000'000);
+  for (size_t node = 0; node < 3; ++node) {
+    EXPECT_EQ(nodes.Run(node, "ZRANK k m7"), "(integer) 7");
+    cluster::Replica& replica = nodes.at(node).server().parts().replica;
+    // Eviction begins at nine tenths of the limit, which the records alone do not reach.
+    const uint64_t start =
+        replica.engine().usage().bytes_in_use + replica.pages().open().memory_bytes() / 2;
+    nodes.Run(node, "CONFIG SET maxmemory " + std::to_string(start / 9 * 10));
+  }
+  for (size_t node = 0; node < 3; ++node)
+    EXPECT_EQ(nodes.Run(node, "CONFIG SET maxmemory-policy allkeys-lru"), "OK");
+  nodes.Advance(5'000'000);
+  EXPECT_EQ(nodes.Run(0, "EXISTS k"), "(integer) 0");
 }
 
 }  // namespace
