@@ -92,6 +92,7 @@ struct Forward {
   // The remaining fields are set only together with `is_exact`.
   LinePlace place{};
   bool wants_version = false;  // in the summary of the reply
+  bool no_touch = false;       // the client has sent CLIENT NO-TOUCH ON
   // Unless it is 0, the long arguments have come ahead, in the ForwardParts of this number. They
   // are empty here, and `long_sizes` has the size of each argument that is long, and 0 for each
   // other.
@@ -124,12 +125,15 @@ struct Forward {
     io.If(has_stamp, m.stamp.bits,
           [&](auto& bits) { io.U64(bits).Require(bits != 0 && bits <= kMaxDotNumber); });
     SeenOfKeys::NamedFields(io, has_named, m.session.named);
-    const auto has_more = [&m] { return m.place.line != 0 || m.wants_version || m.parts != 0; };
+    const auto has_more = [&m] {
+      return m.place.line != 0 || m.wants_version || m.no_touch || m.parts != 0;
+    };
     const bool continues = io.Continues(has_more());
     if (continues) {
-      io.Varint(m.place.line).Varint(m.place.number).Varint(m.place.before).Bits(m.wants_version);
+      io.Varint(m.place.line).Varint(m.place.number).Varint(m.place.before);
+      io.Bits(m.wants_version, m.no_touch);
     } else {
-      io.Set(m.place, LinePlace{}).Set(m.wants_version, false);
+      io.Set(m.place, LinePlace{}).Set(m.wants_version, false).Set(m.no_touch, false);
     }
     if (io.Continues(m.parts != 0)) {
       io.U64(m.parts).ListOf(m.long_sizes, [&](auto& size) { io.Varint(size); });

@@ -90,7 +90,8 @@ std::optional<BlockRunner::Ended> BlockRunner::Run(const Command& command, Args 
   refusal_.reset();
   has_written_through_ = overdue_ = false;
   began_us_ = telemetry_.lap_us();
-  block_.Begin({options.database, options.protocol, options.user, options.caller, options.gateway},
+  block_.Begin({options.database, options.protocol, options.user, options.caller, options.gateway,
+                options.no_touch},
                view_, now);
   const bool is_script = command.program != Program::kNone;
   const State state = is_script                        ? RunScript(command, args)

@@ -53,6 +53,7 @@ class BlockRunner final : ScriptHost {
     cluster::NodeId gateway = cluster::kNoNode;  // in a cluster: the node of its client
     Lane lane{};
     Concurrency concurrency = Concurrency::kNone;
+    bool no_touch = false;
   };
   struct Ended {
     // Has Status::kSpans if the block needs keys of another team, and kRetry if it needs a paused

@@ -20,6 +20,7 @@ void BlockSession::Begin(Client client, KeyView& view, Now now) {
   session_.database = client_.database;
   session_.caller = client_.id;
   session_.protocol = client_.protocol;
+  session_.settings.no_touch = client_.no_touch;
   session_.view = &view;
   FindUser();
 }

@@ -40,6 +40,7 @@ class BlockSession {
     std::optional<std::string> user{};  // nullopt for a user that may do everything
     SessionId id = 0;                   // only on a node without peers
     cluster::NodeId gateway = cluster::kNoNode;
+    bool no_touch = false;
   };
 
   // What `parts` refers to must outlive this object.

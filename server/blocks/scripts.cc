@@ -43,7 +43,8 @@ void Scripts::RunHere(CommandContext& context) {
       .keys = std::nullopt,
       .may_pause = !session.exec.is_running,
       .user = session.user->MayDoAll() ? std::nullopt : std::optional(session.user->name()),
-      .caller = session.id};
+      .caller = session.id,
+      .no_touch = session.settings.no_touch};
   const auto ended = blocks_.Run(context.command, context.args, options, context.now);
   if (!ended) {
     paused_ = {.session = session.id,
@@ -110,7 +111,8 @@ bool Scripts::RunCoordinated(Now now) {
         .user = block->user,
         .gateway = block->gateway,
         .lane = block->lane,
-        .concurrency = block->concurrency};
+        .concurrency = block->concurrency,
+        .no_touch = block->no_touch};
     traces_.BeginBlock(block->gateway);
     auto ended = blocks_.Run(*block->command, block->args, options, member_.ClusterTime(now));
     if (ended) {

@@ -24,6 +24,7 @@ bool Batch::Suits(const Command& command, Args args, const CallOptions& options)
          !command.HasTrait(kNeedsReplica) && !MayBlock(command, args) &&
          !UsesUnnamedKeys(command, args) && options.database == options_.database &&
          options.protocol == options_.protocol && options.levels == options_.levels &&
+         options.no_touch == options_.no_touch &&
          node_.peers().version().AllSpeak(cluster::kExactProtocol);
 }
 

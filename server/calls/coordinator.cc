@@ -100,8 +100,8 @@ CallStage Coordinator::Parse(CoordinatedCall& call) {
     }
     return indexes.empty() ? CallStage::kBlockIsReady : CallStage::kStart;
   }
-  const auto parsed =
-      executor_.Parse(*call.command, call.args, call.options.database, call.request);
+  const auto parsed = executor_.Parse(*call.command, call.args, call.options.database, call.request,
+                                      call.options.no_touch);
   if (!parsed) return call.Fail(parsed.error());
   call.access = AccessOf(call.request.operation);
   if (call.request.keys.size() == 1)
@@ -379,6 +379,7 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
                  .gateway = peer == nullptr ? node_.self() : peer->gateway,
                  .lane = terms_.LaneOf(call),
                  .concurrency = terms_.ConcurrencyOf(call),
+                 .no_touch = call.options.no_touch,
                  .step = call.step.get(),
                  .term = call.under_term ? call.under_term->term : cluster::kNoTerm};
   }

@@ -93,6 +93,7 @@ class Coordinator {
     cluster::NodeId gateway = cluster::kNoNode;  // the node of the block's client
     Lane lane{};
     Concurrency concurrency = Concurrency::kNone;
+    bool no_touch = false;
     const StepHead* step = nullptr;
     cluster::Term term = cluster::kNoTerm;
   };

@@ -131,6 +131,7 @@ void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message
   options.user = message.user;
   options.follows_in = turn.term;
   options.wants_version = message.wants_version;
+  options.no_touch = message.no_touch;
   options.stamp = message.stamp;
   options.is_exact = message.is_exact;
   options.is_relayed = message.is_relayed;

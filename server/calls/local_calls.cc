@@ -38,7 +38,8 @@ bool LocalCalls::MustAwaitPages(const Session& session, const Command& command, 
 
 void LocalCalls::Run(Session& session, const Command& command, Args args, Now now) {
   resp::ReplyWriter reply = session.writer();
-  const auto parsed = executor_.Parse(command, args, session.database, request_);
+  const auto parsed =
+      executor_.Parse(command, args, session.database, request_, session.settings.no_touch);
   if (!parsed) return reply.Error(parsed.error());
   const size_t begin = session.replies.Begin();
   const bool may_wait = !session.exec.is_running && !session.is_script();
@@ -104,7 +105,8 @@ void LocalCalls::Block(Session& session, Now now) {
     executor_.Run(request_, {}, {.now = TimeOf(now)}, reply);
     PinLastIds(ids, request_.keys.size(), session.blocked_in);
     const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
-    const auto parsed = executor_.Parse(*FindByArgs(args), args, session.database, request_);
+    const auto parsed = executor_.Parse(*FindByArgs(args), args, session.database, request_,
+                                        session.settings.no_touch);
     storage::Check(parsed.has_value(), "other ids do not change what a command means");
     return Block(session, now);
   }
@@ -140,7 +142,8 @@ void LocalCalls::ServeBlocked(Now now) {
 void LocalCalls::TryToServe(Session& session, const cluster::KeyRef& ref, Now now) {
   const std::vector<std::string_view> args(session.blocked_in.begin(), session.blocked_in.end());
   const Command& command = *FindByArgs(args);
-  if (!executor_.Parse(command, args, session.database, request_)) return;
+  if (!executor_.Parse(command, args, session.database, request_, session.settings.no_touch))
+    return;
   ChooseKey(request_, ref);
   std::string bytes;
   resp::ReplyWriter reply(bytes, session.protocol);

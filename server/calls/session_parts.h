@@ -10,7 +10,8 @@ inline CallOptions OptionsOf(Session& session) {
   return {.database = session.database,
           .protocol = session.protocol,
           .levels = session.present_levels(),
-          .writes = &session.seen.writes()};
+          .writes = &session.seen.writes(),
+          .no_touch = session.settings.no_touch};
 }
 
 // Reserves the place of the call's reply. The statistics count the call as one of `counted_as`, or

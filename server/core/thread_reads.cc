@@ -113,7 +113,7 @@ bool ThreadReads::AnswerListed(Pass& pass) {
     OpOutput output{.changes = {}, .reply = pass.reply};
     Apply(request_.operation, input, output);
     const int64_t began_us = std::exchange(pass.lap_us, parts_.telemetry.stopwatch()());
-    Count(input, command, pass.lap_us - began_us);
+    Count(pass.session, input, command, pass.lap_us - began_us);
     first = end;
   }
   return !keys_ends_.empty();
@@ -144,7 +144,8 @@ bool ThreadReads::MayShow(const Pass& pass, size_t key) {
          parts_.replica.block_records().IntentOn(ref) == cluster::IntentState::kNone;
 }
 
-void ThreadReads::Count(const OpInput& input, const Command& command, int64_t took_us) {
+void ThreadReads::Count(const Session& session, const OpInput& input, const Command& command,
+                        int64_t took_us) {
   auto counted = std::ranges::find(tally_.commands, &command, &Counted::command);
   if (counted == tally_.commands.end()) counted = tally_.commands.insert(counted, {&command});
   ++counted->statistics.calls;
@@ -153,7 +154,8 @@ void ThreadReads::Count(const OpInput& input, const Command& command, int64_t to
 
   const uint64_t gap = parts_.telemetry.hot_keys().gap();
   const uint64_t sample_weight = cluster::NextRandom(random_state_) % gap == 0 ? gap : 0;
-  const bool tracks_use = parts_.replica.evictor().usage().tracks() && IsUse(request_.operation);
+  const bool tracks_use = parts_.replica.evictor().usage().tracks() &&
+                          IsUse(request_.operation, session.settings.no_touch);
   for (const auto& [ref, value] : std::views::zip(input.keys, input.values)) {
     ++(value ? tally_.hits : tally_.misses);
     const bool is_use = tracks_use && value;

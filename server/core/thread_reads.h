@@ -80,7 +80,7 @@ class ThreadReads {
   bool AnswerListed(Pass& pass);
   bool MayRun(const Session& session, const Command& command, Args args) const;
   bool MayShow(const Pass& pass, size_t key);
-  void Count(const OpInput& input, const Command& command, int64_t took_us);
+  void Count(const Session& session, const OpInput& input, const Command& command, int64_t took_us);
 
   const Parts& parts_;
   Executor& executor_;

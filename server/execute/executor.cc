@@ -68,8 +68,9 @@ EncodingLimits EncodingsOf(const Config& config) {
 
 std::expected<void, std::string> Executor::Parse(const Command& command, Args args,
                                                  cluster::Database database,
-                                                 OperationRequest& request) {
+                                                 OperationRequest& request, bool no_touch) {
   KeyIndexesOf(command, args, key_indexes_);
+  request.no_touch = no_touch;
   request.keys.clear();
   if (!request.more_keys.empty()) request.more_keys.clear();
   for (const size_t index : key_indexes_) {
@@ -534,7 +535,7 @@ void Executor::Apply(const Pass& pass, const cluster::Container* container, cons
   ++(out.siblings_shown == 0 ? statistics_.keyspace_misses : statistics_.keyspace_hits);
   if (out.siblings_shown == 0) return;
   statistics_.CountSiblings(out.siblings_shown);
-  NoteUse(request.keys[0], now);
+  if (!request.no_touch) NoteUse(request.keys[0], now);
 }
 
 // A HyperLogLog stays plain, since its siblings unite.
@@ -672,7 +673,7 @@ void Executor::NoteRead(const Pass& pass, const cluster::KeyRef& ref, bool found
   if (siblings.size() > 1)
     NoteConflicts(ConflictKind::kHidden, ref, siblings, pass.options.now.unix_ms);
   if (AsksForIdleTime(pass.request.operation)) replica_.evictor().usage().WantRecency();
-  if (IsUse(pass.request.operation)) NoteUse(ref, pass.options.now);
+  if (IsUse(pass.request.operation, pass.request.no_touch)) NoteUse(ref, pass.options.now);
 }
 
 void Executor::NoteConflicts(ConflictKind kind, const cluster::KeyRef& ref,

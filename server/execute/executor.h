@@ -116,7 +116,8 @@ class Executor {
   // Parses a command on keys into `request`, or returns the error text for the client. The caller
   // has checked the number of arguments.
   std::expected<void, std::string> Parse(const Command& command, Args args,
-                                         cluster::Database database, OperationRequest& request);
+                                         cluster::Database database, OperationRequest& request,
+                                         bool no_touch = false);
 
   Outcome Run(OperationRequest& request, const Source& source, const RunOptions& options,
               resp::ReplyWriter& reply);

@@ -118,7 +118,8 @@ void Invoker::Track(const CommandContext& context) {
 void Invoker::RunInView(CommandContext& context) {
   const auto args = stored_.Of(context.command, context.args, context.session.database);
   if (!args) return context.reply.Error(kKeysPaused.text);
-  const auto parsed = executor_.Parse(context.command, *args, context.session.database, request_);
+  const auto parsed = executor_.Parse(context.command, *args, context.session.database, request_,
+                                      context.session.settings.no_touch);
   if (!parsed) return context.reply.Error(parsed.error());
   const cluster::Time now{.unix_ms = context.now.unix_ms(),
                           .monotonic_us = context.now.monotonic_us};

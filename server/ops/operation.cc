@@ -158,7 +158,11 @@ const cluster::Seen* SeenBy(const Operation& operation) {
   return nullptr;
 }
 
-bool IsUse(const Operation& operation) {
+bool IsUse(const Operation& operation, bool no_touch) {
+  if (no_touch) {
+    const auto* const exists = std::get_if<ExistsOp>(&operation);
+    return exists != nullptr && exists->touches;
+  }
   if (const auto* const dump = std::get_if<DumpOp>(&operation)) return !dump->for_export;
   const auto is_one_of = [&]<typename... Ops>() {
     return (std::holds_alternative<Ops>(operation) || ...);

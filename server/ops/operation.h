@@ -63,6 +63,7 @@ struct OperationRequest {
   Operation operation;
   // The names of keys that were not in the arguments. No deque: an empty one allocates twice.
   std::list<std::string> more_keys{};
+  bool no_touch = false;  // CLIENT NO-TOUCH: only TOUCH counts as a use of the keys
 };
 
 // What a parser may know besides the arguments.
@@ -107,7 +108,7 @@ std::string AwaitedIn(const Operation& operation, size_t key);
 // What its write replaces, as its client has said; nullptr if the client has not.
 const cluster::Seen* SeenBy(const Operation& operation);
 // Whether it uses the keys that it reads, for the sake of eviction: not what only looks at them.
-bool IsUse(const Operation& operation);
+bool IsUse(const Operation& operation, bool no_touch);
 KeyUse UseOf(cluster::UsageSketch& usage, const cluster::KeyRef& ref, int64_t now_ms);
 void Apply(const Operation& operation, const OpInput& in, OpOutput& out);
 

@@ -120,8 +120,7 @@ inline constexpr Command kConnectionRows[] = {
      .syntax = "<ON | OFF>",
      .summary = "Lets the connection's reads leave access times alone.",
      .support = Command::Support::kDifferent,
-     .note =
-         "Of Redis 7.2. Accepted and shown by CLIENT LIST, but the client's reads count as uses."},
+     .note = "Of Redis 7.2. The client's writes still count as uses."},
     {.name = "client|pause",
      .arity = -3,
      .flags = kAdmin | kNoScript | kLoading | kStale,

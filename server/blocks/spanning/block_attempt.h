@@ -49,6 +49,7 @@ class BlockAttempt {
   void Beat();
 
   const cluster::Routing& routing() const { return calls_.routing(); }
+  bool no_touch() const { return options_.no_touch; }
 
  private:
   struct Part {

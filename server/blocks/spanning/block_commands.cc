@@ -88,7 +88,8 @@ std::optional<Action> BlockCommands::AsOneAction(const KeyCommand& command) {
 
 Task<Reply> BlockCommands::RunAcross(const KeyCommand& command) {
   OperationRequest request;
-  const auto parsed = executor_.Parse(*command.command, command.args, command.database, request);
+  const auto parsed = executor_.Parse(*command.command, command.args, command.database, request,
+                                      attempt_.no_touch());
   if (!parsed) co_return ErrorReply(parsed.error());
   co_return co_await Choose(command, request);
 }

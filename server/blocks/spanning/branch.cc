@@ -83,7 +83,7 @@ Reply Branch::RunCommand(const Action& action) {
   if (command == nullptr || command->parse == nullptr || command->HasTrait(kNeedsReplica))
     return ErrorReply(kNotForwardable);
   OperationRequest request;
-  const auto parsed = executor_.Parse(*command, action.words, action.database, request);
+  const auto parsed = executor_.Parse(*command, action.words, action.database, request, no_touch_);
   if (!parsed) return ErrorReply(parsed.error());
   Reply reply;
   resp::ReplyWriter writer(reply.bytes, action.protocol);

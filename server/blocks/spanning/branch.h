@@ -26,6 +26,7 @@ class Branch {
   Branch(const Branch&) = delete;
   Branch& operator=(const Branch&) = delete;
 
+  void SetNoTouch(bool no_touch) { no_touch_ = no_touch; }
   void Hold(std::span<const cluster::KeyRef> keys);
   Reply Run(const Action& action);
   // Both return the values of intents, each with its key: one for each of keys(), or only for the
@@ -57,6 +58,7 @@ class Branch {
   Holds& holds_;
   Holds::Holder holder_;
   cluster::Time began_;
+  bool no_touch_ = false;
   std::vector<StoredKey> keys_;
   cluster::DatabaseSet flushed_;
   Refill refill_;

@@ -56,6 +56,7 @@ void Branches::Run(const Step& step, cluster::Time now) {
                                            Holds::Holder{id, head.age}, now);
     branch->view().SetLane(step.lane);
     branch->view().SetConcurrency(step.concurrency);
+    branch->SetNoTouch(step.no_touch);
     open_.emplace(id, Open{std::move(branch), step.gateway, step.term});
   }
   Open* const open = Find(step);

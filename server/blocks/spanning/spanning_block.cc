@@ -48,7 +48,8 @@ SpanningBlock::SpanningBlock(const Parts& parts, const DecisionAttempts::Decisio
       age_{parts.now.unix_us, seed},
       options_{.levels = request.options.levels,
                .session = request.options.session,
-               .writes = &writes_} {
+               .writes = &writes_,
+               .no_touch = request.options.no_touch} {
   request_.args.List(args_);
   const Command& command = *request_.command;
   auto program = BlockProgram::Of(command, args_);

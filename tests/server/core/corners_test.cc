@@ -174,6 +174,23 @@ TEST_P(Corners, ReadsCountAsUsesFromTheFirstTouchOn) {
   EXPECT_EQ(Say({"OBJECT IDLETIME k", "GET k", "OBJECT IDLETIME k"}), R"(2 "1" 0)");
 }
 
+TEST_P(Corners, WithNoTouchOnlyTouchCountsAsAUse) {
+  Configure("maxmemory-policy allkeys-lru");
+  Say({"SET k 1", "TOUCH k", "CLIENT NO-TOUCH ON"});
+  cluster_.Advance(3'200'000);
+  for (const std::string_view read :
+       {"GET k", "MGET k a b c", R"lua(EVAL "return redis.call('get', KEYS[1])" 1 k)lua",
+        R"lua(EVAL "return redis.call('get', KEYS[1])" 4 k a b c)lua"}) {
+    for (size_t node = 0; node < GetParam(); ++node) {
+      cluster_.Run(node, "CLIENT NO-TOUCH ON");
+      EXPECT_THAT(cluster_.Run(node, read), HasSubstr("\"1\""));
+    }
+    for (size_t node = 0; node < GetParam(); ++node)
+      EXPECT_GE(cluster_.Ask(node, "client", "OBJECT IDLETIME k").integer, 2) << read;
+  }
+  EXPECT_EQ(Say({"TOUCH k", "OBJECT IDLETIME k"}), "1 0");
+}
+
 TEST_P(Corners, RestoredKeysHaveTheirIdleTimeOrFrequencyAtEveryNode) {
   const auto check = [&](std::string_view policy, std::string_view use) {
     Say({fmt::format("CONFIG SET maxmemory-policy {}", policy)});  // at one node only

@@ -79,6 +79,19 @@ TEST_F(ThreadReadsAlone, AnswersAsTheMainThreadDoes) {
   }
 }
 
+TEST_F(ThreadReadsAlone, AReadWithNoTouchIsNoUse) {
+  Say("TOUCH k");
+  node_.StandStill(3200 * kMillisecond);
+  const auto idle_after_read = [&](std::string_view setting) {
+    node_.Send("reader", setting);
+    EXPECT_EQ(thread_.Get("k"), kValue);
+    thread_.reads().HandOver();
+    return node_.Send("other", "OBJECT IDLETIME k").integer;
+  };
+  EXPECT_GE(idle_after_read("CLIENT NO-TOUCH ON"), 2);
+  EXPECT_EQ(idle_after_read("CLIENT NO-TOUCH OFF"), 0);
+}
+
 TEST_F(ThreadReadsAlone, EndsBeforeTheFirstKeyThatNeedsMoreThanALook) {
   for (const char* const line :
        {"HSET hash f v", "BF.ADD filter x", "SET expired v PX 1", "SETBIT sparse 80000000 1"})
