@@ -186,7 +186,8 @@ constexpr MessageKind<SubscribersKnown> KindOf(MessageType<71>) {
   return {"SubscribersKnown", Taker::kServer};
 }
 
-// A command that has run at the sender, as MONITOR shows it.
+// A command that has run at the sender, as MONITOR shows it. An empty line, which needs
+// kExactProtocol, says that the sender leaves lines out until the next TellSubscribers.
 struct Monitored {
   std::string_view line{};  // has no line break
 

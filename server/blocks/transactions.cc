@@ -190,6 +190,8 @@ Transactions::Begun Transactions::BeginBlock(Session& session, std::span<const Q
   args_ = {kTransactionBlock.name, program, count};
   args_.insert(args_.end(), keys.begin(), keys.end());
   const cluster::Database database = session.database;
+  const bool holds_lines = !transaction.watched.empty() && clients_.monitors().wants_lines();
+  if (holds_lines) clients_.monitors().HoldTransaction(session);
   for (size_t i = 0; i < in_block.size(); ++i) {
     const QueuedCommand& queued = queue[in_block[i]];
     // MONITOR and SLOWLOG show EVALSHA as the client has sent it.
@@ -204,10 +206,11 @@ Transactions::Begun Transactions::BeginBlock(Session& session, std::span<const Q
                                FindCommand(kTransactionBlock.name), now);
   PendingCall& call = *session.replies.CallOf(session.replies.last_id());
   if (selected != database) call.selects = selected;
+  call.holds_lines = holds_lines;
   for (size_t i = 0; i < in_block.size(); ++i)
     KeepForSlowLog(*queue[in_block[i]].command, transaction.commands[i], call);
-  // The next command has to know its database.
-  if (selects) cluster_->AwaitAll(session);
+  // The next command has to know its database, and monitors have to see it behind these ones.
+  if (selects || holds_lines) cluster_->AwaitAll(session);
   return Begun::kAsBlock;
 }
 

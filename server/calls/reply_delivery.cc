@@ -48,6 +48,11 @@ void ReplyDelivery::Give(Session& session, ReplyId id, Reply&& reply, Now now) {
   if (reply.summary.is_error()) telemetry_.statistics().CountError(ErrorTextOf(reply.bytes));
   telemetry_.NoteReply(session, *call, now, reply.summary.is_error());
   if (call->selects && reply.summary.status == Status::kDone) session.database = *call->selects;
+  if (call->holds_lines) {
+    const Status status = reply.summary.status;
+    clients_.monitors().ReleaseTransaction(session,
+                                           status == Status::kDone || status == Status::kUncertain);
+  }
   if (call->command != nullptr && call->command->HasTrait(kWatchesKeys))
     WatchCalls::TakeStates(session.transaction, reply);
   if (id == session.exec.block) TakeReplyOfBlock(session.exec, reply);

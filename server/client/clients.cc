@@ -83,6 +83,7 @@ void Clients::Close(Session& session, std::string_view reason, bool after_reply)
 
 void Clients::Detach(Session& session) {
   monitors_.Remove(session);
+  monitors_.ReleaseTransaction(session, /*may_have_run=*/true);
   tracking_.Disable(session);
   pub_sub_.UnsubscribeAll(session);
   watches_.UnwatchAll(session);

@@ -48,8 +48,26 @@ void Monitors::ReleaseScriptLines(bool shows) {
   for (const std::string& line : lines) Spread(line);
 }
 
+void Monitors::ReleaseTransaction(const Session& from, bool may_have_run) {
+  const auto held = transactions_.extract(from.id);
+  if (held.empty()) return;
+  for (const HeldLine& line : held.mapped()) {
+    if (may_have_run || line.is_exec) Spread(line.text);
+  }
+}
+
+std::vector<Session*> Monitors::OfAllNodes() const {
+  std::vector<Session*> sessions;
+  for (const auto& [id, monitor] : monitors_) {
+    if (monitor.scope == Scope::kAllNodes) sessions.push_back(monitor.session);
+  }
+  return sessions;
+}
+
 void Monitors::Write(const Session& from, const Command& command, Args args, Now now) {
   std::string line = MonitorLine(from, command, args, now);
+  if (const auto held = transactions_.find(from.id); held != transactions_.end())
+    return held->second.push_back({std::move(line), command.HasTrait(kRunsQueue)});
   if (!holds_script_lines_ || !from.is_script()) return Spread(line);
   held_bytes_ += line.size();
   held_.push_back(std::move(line));

@@ -44,11 +44,20 @@ class Monitors {
   // calls are held between these two functions, and dropped unless `shows` is true.
   void HoldScriptLines() { holds_script_lines_ = true; }
   void ReleaseScriptLines(bool shows);
+  // Another node decides whether WATCH stops a transaction. So the client's lines are held between
+  // these two functions, and only EXEC is shown unless the transaction `may_have_run`.
+  void HoldTransaction(const Session& from) { transactions_.try_emplace(from.id); }
+  void ReleaseTransaction(const Session& from, bool may_have_run);
+  std::vector<Session*> OfAllNodes() const;
 
  private:
   struct Watcher {
     Session* session;
     Scope scope;
+  };
+  struct HeldLine {
+    std::string text;
+    bool is_exec;
   };
 
   void Write(const Session& from, const Command& command, Args args, Now now);
@@ -62,6 +71,7 @@ class Monitors {
   bool holds_script_lines_ = false;
   std::vector<std::string> held_;
   size_t held_bytes_ = 0;
+  std::map<SessionId, std::vector<HeldLine>> transactions_;
 };
 
 }  // namespace cartwheel::server

@@ -45,6 +45,7 @@ struct PendingCall {
   std::vector<size_t> places{};
   // For an EXEC with SELECT: the client's database afterwards, if the transaction has run.
   std::optional<cluster::Database> selects{};
+  bool holds_lines = false;  // for an EXEC: Monitors::HoldTransaction was called
 };
 
 class ReplyQueue {

@@ -37,7 +37,7 @@ Server::Server(ServerOptions options, cluster::Replica replica, FeatureBuilder b
       pauses_(replica_.engine(), member_, access_, lifecycle_, clients_),
       space_(options_.config, replica_, member_, pauses_, telemetry_.statistics(), options_.seed),
       subscribers_(options_.config, member_, clients_, space_, cluster_calls_),
-      traces_(options_.config, member_, subscribers_, clients_.monitors(), telemetry_),
+      traces_(options_.config, member_, subscribers_, clients_, telemetry_),
       invoker_(parts_, executor_),
       blocks_(PartsOfBlocks(), replica_, executor_),
       functions_(replica_.engine(), member_, blocks_),

@@ -39,20 +39,29 @@ void Traces::On(cluster::NodeId /*from*/, const cluster::SlowCall& message, Now 
       now);
 }
 
+void Traces::On(cluster::NodeId /*from*/, const cluster::Monitored& message, Now /*now*/) {
+  if (!message.line.empty()) return monitors_.ShowOfOtherNode(message.line);
+  for (Session* const monitor : monitors_.OfAllNodes())
+    clients_.CloseForOutput(*monitor,
+                            "MONITOR's lines come faster than another node can send them");
+}
+
 void Traces::FollowSubscribers() {
   monitoring_peers_ = subscribers_.PeersWithMonitors();
   if (monitoring_peers_.empty()) return monitors_.SetRelay(nullptr);
   monitors_.SetRelay([this](std::string_view line) { Relay(line); });
 }
 
+// A peer that has missed a line gets no more, until it tells of its monitors again.
 void Traces::Relay(std::string_view line) {
   const size_t bytes = relayed_in_turn_ + line.size();
-  if (bytes > kMostUnsentBytes) return;
-  relayed_in_turn_ = bytes;
+  if (bytes <= kMostUnsentBytes) relayed_in_turn_ = bytes;
   cluster::Peers& peers = member_.node().peers();
-  for (const cluster::NodeId peer : monitoring_peers_) {
-    if (peers.outbox().Backlog(peer) + bytes <= kMostUnsentBytes)
-      peers.SendAnyway(peer, cluster::Monitored{.line = line});
+  for (auto peer = monitoring_peers_.begin(); peer != monitoring_peers_.end();) {
+    const bool fits = peers.outbox().Backlog(*peer) + bytes <= kMostUnsentBytes;
+    const bool ends = !fits && peers.version().AllSpeak(cluster::kExactProtocol);
+    if (fits || ends) peers.SendAnyway(*peer, cluster::Monitored{.line = fits ? line : ""});
+    peer = ends ? monitoring_peers_.erase(peer) : peer + 1;
   }
 }
 

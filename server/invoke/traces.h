@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cluster/wire/message.h"
-#include "server/client/monitors.h"
+#include "server/client/clients.h"
 #include "server/client/telemetry.h"
 #include "server/config/config.h"
 #include "server/invoke/remote_subscribers.h"
@@ -21,17 +21,17 @@ namespace cartwheel::server {
 
 class Traces final : public TurnPart {
  public:
-  // A peer misses the lines for its monitors that would take its unsent bytes beyond this. It is a
+  // A peer closes its monitors when their lines would take its unsent bytes beyond this. It is a
   // quarter of the backlog at which a peer counts as overloaded, so a monitor never causes that.
   static constexpr size_t kMostUnsentBytes = 16UL << 20;
 
   // All arguments must outlive this object.
   Traces(const Config& config, const Member& member, const RemoteSubscribers& subscribers,
-         Monitors& monitors, Telemetry& telemetry)
+         Clients& clients, Telemetry& telemetry)
       : config_(config),
         member_(member),
         subscribers_(subscribers),
-        monitors_(monitors),
+        clients_(clients),
         telemetry_(telemetry) {}
 
   // Call these two around an atomic block that this node coordinates for a client of the node
@@ -45,9 +45,7 @@ class Traces final : public TurnPart {
     FollowSubscribers();
   }
 
-  void On(cluster::NodeId /*from*/, const cluster::Monitored& message, Now /*now*/) {
-    monitors_.ShowOfOtherNode(message.line);
-  }
+  void On(cluster::NodeId from, const cluster::Monitored& message, Now now);
   void On(cluster::NodeId from, const cluster::SlowCall& message, Now now);
   void EndTurn(bool /*has_own_replies*/, Now /*now*/) override { relayed_in_turn_ = 0; }
 
@@ -58,7 +56,8 @@ class Traces final : public TurnPart {
   const Config& config_;
   const Member& member_;
   const RemoteSubscribers& subscribers_;
-  Monitors& monitors_;
+  Clients& clients_;
+  Monitors& monitors_ = clients_.monitors();
   Telemetry& telemetry_;
   std::vector<cluster::NodeId> monitoring_peers_;
   size_t relayed_in_turn_ = 0;  // bytes

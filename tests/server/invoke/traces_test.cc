@@ -14,7 +14,6 @@ namespace {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
-using testing::IsEmpty;
 using Lines = std::vector<std::string>;
 
 // The script declares no key, so its coordinator has to run it twice.
@@ -91,16 +90,37 @@ TEST(Traces, NoLineTravelsWithoutAMonitorThatWantsIt) {
   EXPECT_EQ(cluster.bytes_between_nodes, bytes);
 }
 
-TEST(Traces, AMonitorMissesLinesThatWouldOverloadTheLink) {
+TEST(Traces, AMonitorSeesATransactionOnlyIfWatchLetsItRun) {
+  const auto lines_of = [](size_t nodes, size_t node) {
+    ClusterTester cluster(nodes);
+    cluster.Run(node, "monitor", "MONITOR");
+    cluster.Run(node, "WATCH k");
+    cluster.Run((node + 1) % nodes, "other", "SET k 1");
+    for (const char* const line :
+         {"MULTI", "SET k stopped", "EXEC", "WATCH k", "MULTI", "SET k run", "EXEC", "PING"})
+      cluster.Run(node, line);
+    return Monitored(cluster.at(node));
+  };
+  const Lines expected = lines_of(1, 0);
+  ASSERT_THAT(expected, testing::Contains(HasSubstr("run")));
+  ASSERT_THAT(expected, testing::Not(testing::Contains(HasSubstr("stopped"))));
+  // Two of five nodes are no owners of the key, and do not notice its change.
+  for (size_t node = 0; node < 5; ++node) EXPECT_EQ(lines_of(5, node), expected) << node;
+}
+
+TEST(Traces, AMonitorIsClosedIfItsLinesWouldOverloadTheLink) {
   ClusterTester cluster(2);
   cluster.Run(0, "monitor", "MONITOR");
+  cluster.Run(1, "near", "MONITOR");
   cluster.at(1).server().PeerBacklog(ClusterTester::IdOf(0), Traces::kMostUnsentBytes);
   cluster.Run(1, "PING");
-  EXPECT_THAT(Monitored(cluster.at(0)), IsEmpty());
+  EXPECT_FALSE(cluster.at(0).connected("monitor"));
+  EXPECT_THAT(Monitored(cluster.at(1), "near"), ElementsAre(R"(client "PING")"));
   cluster.Cut(0, 1);
   cluster.HealAll();
+  cluster.Run(0, "next", "MONITOR");
   cluster.Run(1, "PING");
-  EXPECT_THAT(Monitored(cluster.at(0)), ElementsAre(R"(client "PING")"));
+  EXPECT_THAT(Monitored(cluster.at(0), "next"), ElementsAre(R"(client "PING")"));
 }
 
 TEST(Traces, TheSlowLogOfTheClientsNodeHasWholeCommandsAndTheCallsOfScripts) {
