@@ -93,6 +93,9 @@ struct Forward {
   LinePlace place{};
   bool wants_version = false;  // in the summary of the reply
   bool no_touch = false;       // the client has sent CLIENT NO-TOUCH ON
+  // The gateway has to learn which keys a script reads, for CLIENT TRACKING. So a script that reads
+  // an undeclared key ends with Status::kSpans.
+  bool tracks_reads = false;
   // Unless it is 0, the long arguments have come ahead, in the ForwardParts of this number. They
   // are empty here, and `long_sizes` has the size of each argument that is long, and 0 for each
   // other.
@@ -126,14 +129,15 @@ struct Forward {
           [&](auto& bits) { io.U64(bits).Require(bits != 0 && bits <= kMaxDotNumber); });
     SeenOfKeys::NamedFields(io, has_named, m.session.named);
     const auto has_more = [&m] {
-      return m.place.line != 0 || m.wants_version || m.no_touch || m.parts != 0;
+      return m.place.line != 0 || m.wants_version || m.no_touch || m.tracks_reads || m.parts != 0;
     };
     const bool continues = io.Continues(has_more());
     if (continues) {
       io.Varint(m.place.line).Varint(m.place.number).Varint(m.place.before);
-      io.Bits(m.wants_version, m.no_touch);
+      io.Bits(m.wants_version, m.no_touch, m.tracks_reads);
     } else {
-      io.Set(m.place, LinePlace{}).Set(m.wants_version, false).Set(m.no_touch, false);
+      io.Set(m.place, LinePlace{}).Set(m.wants_version, false);
+      io.Set(m.no_touch, false).Set(m.tracks_reads, false);
     }
     if (io.Continues(m.parts != 0)) {
       io.U64(m.parts).ListOf(m.long_sizes, [&](auto& size) { io.Varint(size); });

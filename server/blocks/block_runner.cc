@@ -129,6 +129,10 @@ BlockRunner::State BlockRunner::RunScript(const Command& command, Args args) {
   auto state = ScriptEngine::State::kEnded;
   const auto parts = ParseBlockArgs(command, args);
   if (parts) {
+    if (options_.tracks_reads) {
+      tracked_.clear();
+      for (const std::string_view key : parts->keys) tracked_.emplace(cluster::ClientNameOf(key));
+    }
     state = block_.BeginScript(MakeEngine(), command, args, *parts, *this, slice_us, error);
   } else {
     error = parts.error();
@@ -235,12 +239,20 @@ std::string BlockRunner::WhyNotCall(const Command* command, Args args) {
   if (!view_.spoiled_by().empty()) return view_.spoiled_by();
   std::string error = block_.WhyNotCall(command, args, view_.has_changes() || has_written_through_);
   if (!error.empty() || !options_.keys) return error;
-  if (FindsKeys(*command, args) && !member_.node().routing().IsOneTeam()) {
+  if ((FindsKeys(*command, args) && !member_.node().routing().IsOneTeam()) ||
+      ReadsUntrackedKey(*command, args)) {
     Span();
     return view_.spoiled_by();
   }
   if (command->HasTrait(kListsKeys) && !TakeAllKeys()) return std::string(kLacksKeys);
   return WhyNotKeys(*command, args);
+}
+
+bool BlockRunner::ReadsUntrackedKey(const Command& command, Args args) {
+  if (!options_.tracks_reads || !command.HasFlag(kReadOnly)) return false;
+  KeyIndexesOf(command, args, key_indexes_);
+  return !std::ranges::all_of(key_indexes_,
+                              [&](size_t index) { return tracked_.contains(args[index]); });
 }
 
 // In a cluster: returns the error if the block may not use one of the command's keys, or "".

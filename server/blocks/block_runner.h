@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -54,6 +55,7 @@ class BlockRunner final : ScriptHost {
     Lane lane{};
     Concurrency concurrency = Concurrency::kNone;
     bool no_touch = false;
+    bool tracks_reads = false;  // as in cluster::Forward
   };
   struct Ended {
     // Has Status::kSpans if the block needs keys of another team, and kRetry if it needs a paused
@@ -129,6 +131,7 @@ class BlockRunner final : ScriptHost {
   State End(ScriptEngine::State state);
   std::string WhyNotCall(const Command* command, Args args);
   std::string WhyNotKeys(const Command& command, Args args);
+  bool ReadsUntrackedKey(const Command& command, Args args);
   bool TakeKey(const cluster::KeyRef& ref);
   bool TakeAllKeys();
   void Span();
@@ -161,7 +164,8 @@ class BlockRunner final : ScriptHost {
   // Its keys, declared or not. This is filled when a script needs it.
   boost::unordered_flat_set<cluster::KeyRef, KeyHash> known_keys_;
   std::forward_list<std::string> undeclared_names_;  // `known_keys_` points into these
-  std::vector<size_t> key_indexes_;                  // scratch, reused
+  std::set<std::string, std::less<>> tracked_;  // with `tracks_reads`: the script's declared keys
+  std::vector<size_t> key_indexes_;             // scratch, reused
 };
 
 }  // namespace cartwheel::server

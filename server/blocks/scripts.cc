@@ -112,7 +112,8 @@ bool Scripts::RunCoordinated(Now now) {
         .gateway = block->gateway,
         .lane = block->lane,
         .concurrency = block->concurrency,
-        .no_touch = block->no_touch};
+        .no_touch = block->no_touch,
+        .tracks_reads = block->tracks_reads};
     traces_.BeginBlock(block->gateway);
     auto ended = blocks_.Run(*block->command, block->args, options, member_.ClusterTime(now));
     if (ended) {

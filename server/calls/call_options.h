@@ -32,12 +32,13 @@ struct CallOptions {
   std::optional<std::string> user{};
   cluster::Hlc stamp{};
   bool is_second_attempt = false;  // of a plain SET (second_attempt.h)
-  // These six are as in cluster::Forward too.
+  // These seven are as in cluster::Forward too.
   bool is_exact = true;
   bool is_relayed = false;
   uint8_t relays = 0;
   bool wants_version = false;
   bool no_touch = false;
+  bool tracks_reads = false;
   cluster::LinePlace place{};
   // If the call follows others that have run here, it runs here too and in this term, or not at
   // all.

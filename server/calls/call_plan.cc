@@ -29,7 +29,7 @@ CallPlan PlanAtOneNode(const CallShape& shape, const KeyPlaces& places) {
   const cluster::NodeId node = shape.keys == 0                                ? places.self
                                : shape.only_reads && places.has_several_nodes ? places.coordinator
                                                                               : places.of_first_key;
-  const bool may_be_refused = shape.has_unnamed_keys || places.may_part ||
+  const bool may_be_refused = shape.has_unnamed_keys || shape.tracks_reads || places.may_part ||
                               (shape.is_block && (places.has_tag_rules || !places.is_one_team));
   if (may_be_refused) return {CallWay::kKept, node};
   if (node == places.self && places.with_index != cluster::kNoNode)

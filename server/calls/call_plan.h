@@ -35,6 +35,7 @@ struct CallShape {
   bool finds_keys = false;        // by a pattern, or in whole databases
   bool flushes = false;           // it is FLUSHDB or FLUSHALL, or a transaction with one
   bool has_unnamed_keys = false;  // that may have a tag rule
+  bool tracks_reads = false;      // as in cluster::Forward
 
   bool wants_term() const { return ordering == Ordering::kLinearizable; }
 };

@@ -49,6 +49,7 @@ void ClientCalls::Begin(Session& session, const Command& command, Args args,
   if (session.input.size() > PendingInput::kKeptBytes)
     options.request = session.input.Share(std::ranges::max(args, {}, &std::string_view::size));
   if (IsBlock(command) && !session.user->MayDoAll()) options.user = session.user->name();
+  options.tracks_reads = IsBlock(command) && session.tracking.tracks_reads();
   const size_t begin = session.replies.Begin();
   if (command.HasFlag(kReadOnly) && pipelines_.MayReadHere(session, command, args) &&
       router_.ReadLocally(command, args, options, time, session.writer(), local_read_)) {

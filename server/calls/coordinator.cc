@@ -380,6 +380,7 @@ std::optional<Coordinator::Block> Coordinator::NextBlock(cluster::Time now) {
                  .lane = terms_.LaneOf(call),
                  .concurrency = terms_.ConcurrencyOf(call),
                  .no_touch = call.options.no_touch,
+                 .tracks_reads = call.options.tracks_reads && call.options.is_exact,
                  .step = call.step.get(),
                  .term = call.under_term ? call.under_term->term : cluster::kNoTerm};
   }

@@ -94,6 +94,7 @@ class Coordinator {
     Lane lane{};
     Concurrency concurrency = Concurrency::kNone;
     bool no_touch = false;
+    bool tracks_reads = false;
     const StepHead* step = nullptr;
     cluster::Term term = cluster::kNoTerm;
   };

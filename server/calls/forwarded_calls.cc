@@ -132,6 +132,7 @@ void ForwardedCalls::Begin(cluster::NodeId from, const cluster::Forward& message
   options.follows_in = turn.term;
   options.wants_version = message.wants_version;
   options.no_touch = message.no_touch;
+  options.tracks_reads = message.tracks_reads;
   options.stamp = message.stamp;
   options.is_exact = message.is_exact;
   options.is_relayed = message.is_relayed;

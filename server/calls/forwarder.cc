@@ -209,6 +209,7 @@ bool Forwarder::Transmit(uint64_t sequence, const Call& call, const Window& wind
   message_.place = message_.is_exact ? options.place : cluster::LinePlace{};
   message_.wants_version = message_.is_exact && options.wants_version;
   message_.no_touch = message_.is_exact && options.no_touch;
+  message_.tracks_reads = message_.is_exact && options.tracks_reads;
   message_.relays = speaks_exact ? options.relays : 0;
   TellSession(call);
   parts == 0 ? void(message_.parts = 0) : long_arguments_.LeaveOut(parts, message_);

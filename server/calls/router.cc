@@ -26,7 +26,8 @@ Router::Router(const Config& config, NodeDriver& driver, cluster::Replica& store
 
 CallPlan Router::PlanFor(const Command& command, Args args, std::span<const size_t> keys,
                          const CallOptions& options, CallHistory history, cluster::Time now) {
-  const CallShape shape = ShapeOf(command, args, keys.size(), history);
+  CallShape shape = ShapeOf(command, args, keys.size(), history);
+  shape.tracks_reads = options.tracks_reads;
   return PlanOf(shape, PlacesOf(shape, command, args, keys, options, now));
 }
 

@@ -106,6 +106,8 @@ struct TrackingModes {
   SessionId redirect = 0;
   std::set<std::string, std::less<>> prefixes{};
 
+  // Whether the keys that the present command reads are tracked.
+  bool tracks_reads() const { return is_on && !broadcasts && opts_in == is_next_special; }
   int64_t shown_redirect() const { return is_on ? static_cast<int64_t>(redirect) : -1; }
 };
 

@@ -42,11 +42,20 @@ void Tracking::Disable(Session& session) {
 }
 
 void Tracking::NoteRead(Session& session, const Command& command, Args args) {
-  const TrackingModes& modes = session.tracking;
-  if (!modes.is_on || modes.broadcasts || modes.opts_in != modes.is_next_special) return;
+  if (!session.tracking.tracks_reads()) return;
   ReadFeed(session.id);
+  RememberKeys(session.id, command, args);
+}
+
+void Tracking::NoteLaterRead(SessionId reader, const Command& command, Args args) {
+  if (!clients_.contains(reader)) return;
+  ReadFeed();
+  RememberKeys(reader, command, args);
+}
+
+void Tracking::RememberKeys(SessionId reader, const Command& command, Args args) {
   KeyIndexesOf(command, args, key_indexes_);
-  for (const size_t index : key_indexes_) Remember(args[index], session.id);
+  for (const size_t index : key_indexes_) Remember(args[index], reader);
 }
 
 void Tracking::Remember(std::string_view name, SessionId reader) {

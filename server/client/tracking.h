@@ -45,6 +45,8 @@ class Tracking {
 
   // The session reads the keys of this command. It is called only while has_clients().
   void NoteRead(Session& session, const Command& command, Args args);
+  // The same for a read by a script, whose client had tracks_reads() when it sent the script.
+  void NoteLaterRead(SessionId reader, const Command& command, Args args);
   // The session's blocked command has just got its reply. A client does not keep that in its cache.
   void NoteServed(Session& session, const Command& command);
   // Invalidates the keys that have changed since the last call. `writer` has changed them, or is 0.
@@ -88,6 +90,7 @@ class Tracking {
     size_t keys = 0;
   };
 
+  void RememberKeys(SessionId reader, const Command& command, Args args);
   void Remember(std::string_view name, SessionId reader);
   void Forget(Keys::iterator key, const Writer& writer);
   void Broadcast(Prefix& prefix);

@@ -105,6 +105,7 @@ void Invoker::Run(CommandContext& context) {
 }
 
 // A script that runs at another node does not tell what it reads, so its declared keys are tracked.
+// If it reads another key, it runs again at this node (Forward::tracks_reads).
 void Invoker::Track(const CommandContext& context) {
   const Command& command = context.command;
   const bool reads =

@@ -326,6 +326,9 @@ Task<Reply> SpanningBlock::RunAnnounced() {
   parts_.telemetry.CountCall(*command);
   if (!command->HasFlag(kSkipMonitor | kAdmin))
     parts_.clients.monitors().Feed(block_.session(), *command, args, parts_.now);
+  const auto* const client = std::get_if<ReplyPlace>(&request_.client);
+  if (request_.options.tracks_reads && client != nullptr && command->HasFlag(kReadOnly))
+    parts_.clients.tracking().NoteLaterRead(client->session, *command, args);
   co_return co_await RunCommand(*command, args, script_->protocol);
 }
 

@@ -72,6 +72,23 @@ TEST_P(News, ATransactionAndAScriptTellEachOfTheirEvents) {
   ExpectEverywhere("sadd srem del hset");
 }
 
+TEST_P(News, AKeyThatAScriptReadsIsTrackedThoughItIsNotDeclared) {
+  cluster_.Run(0, "SET k 1");
+  for (size_t node = 0; node < nodes(); ++node) {
+    Track(node);
+    for (const std::string_view line :
+         {R"lua(EVAL "return redis.call('get', 'k')" 0)lua",
+          R"lua(EVAL "return redis.call('get', 'k')" 1 {k}other)lua",
+          R"lua(EVAL_RO "return redis.call('get', 'k')" 1 {k}other)lua"}) {
+      SCOPED_TRACE(fmt::format("{} at node {}", line, node));
+      EXPECT_THAT(cluster_.Run(node, "cache", line), testing::StartsWith("\""));
+      EXPECT_EQ(Pushed(node), "");
+      cluster_.Run(0, "INCR k");
+      EXPECT_EQ(Pushed(node), InvalidationOf("k"));
+    }
+  }
+}
+
 TEST_P(News, AKeyOfAnyKindExpiresOnce) {
   Listen("Kx");
   for (const std::string_view line : {"SET k v", "INCR k", "HSET k f v", "XADD k * f v"}) {
