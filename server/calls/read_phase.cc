@@ -45,7 +45,7 @@ bool IsAheadOfQuorum(const cluster::LargeCollection* own, const cluster::Contain
 inline bool ReadPhase::ParseLocalRead(const Command& command, Args args, const CallOptions& options,
                                       cluster::Time now) {
   if (command.parse == nullptr || ReadsByPattern(command, args) || MayBlock(command, args) ||
-      !executor_.Parse(command, args, options.database, local_request_) ||
+      !executor_.Parse(command, args, options.database, local_request_, options.no_touch) ||
       parts_.freshness.MayShowGap(command, local_request_.keys, options.levels))
     return false;
   return std::ranges::all_of(local_request_.keys, [&](const cluster::KeyRef& ref) {
