@@ -126,12 +126,14 @@ void Pipelines::Keep(PipelineOrder& order, Waiting call) {
   const SessionId session = call.place.session;
   Pipeline& pipeline = pipelines_[session];
   pipeline.bytes += call.args.bytes();
-  std::deque<Waiting>& waiting = pipeline.waiting;
+  auto& waiting = pipeline.waiting;
   const auto id_of = [](const Waiting& each) { return each.place.reply; };
-  const auto at = waiting.empty() || id_of(waiting.back()) < id_of(call)
-                      ? waiting.end()
-                      : std::ranges::upper_bound(waiting, id_of(call), {}, id_of);
-  waiting.insert(at, std::move(call));
+  if (waiting.empty() || id_of(waiting.back()) < id_of(call)) {
+    waiting.push_back(std::move(call));
+  } else {
+    const auto at = std::ranges::upper_bound(waiting, id_of(call), {}, id_of);
+    waiting.insert(at, std::move(call));
+  }
   order.has_waiting = true;
   if (order.is_idle()) due_.push_back(session);
 }
@@ -263,7 +265,7 @@ bool Pipelines::Resume(SessionId session, Pipeline& pipeline, PipelineOrder& ord
 // not lasted, neither has any later entry of its log, so an uncertain one is no obstacle to it.
 void Pipelines::FailOvertaken(Pipeline& pipeline, const PipelineOrder& order) {
   if (!std::exchange(pipeline.has_set_aside, false)) return;
-  std::erase_if(pipeline.waiting, [&](Waiting& call) {
+  const auto fails = [&](Waiting& call) {
     if (!call.failure) return false;
     Reply failure = *std::exchange(call.failure, std::nullopt);
     const auto has_later = [&](Effect effect) {
@@ -276,7 +278,9 @@ void Pipelines::FailOvertaken(Pipeline& pipeline, const PipelineOrder& order) {
     results_.push_back({ReplyPlace{call.place.session, call.place.reply}, std::move(failure)});
     pipeline.bytes -= call.args.bytes();
     return true;
-  });
+  };
+  auto& waiting = pipeline.waiting;
+  waiting.erase(std::remove_if(waiting.begin(), waiting.end(), fails), waiting.end());
 }
 
 // Returns false if the first call still has to wait.

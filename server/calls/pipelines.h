@@ -6,8 +6,8 @@
 // spanning block, or a validated read. The calls of a client that has gone still run.
 #pragma once
 
+#include <boost/container/deque.hpp>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <set>
 #include <unordered_map>
@@ -70,7 +70,10 @@ class Pipelines final : PipelineOrder::View {
   // It exists while calls wait, and while calls of a client that has gone are under way.
   struct Pipeline {
     std::optional<PipelineOrder> of_gone_client;
-    std::deque<Waiting> waiting;
+    // A std::deque would allocate for each call.
+    boost::container::deque<Waiting, void,
+                            boost::container::deque_options_t<boost::container::block_size<16>>>
+        waiting;
     size_t bytes = 0;            // of their arguments
     size_t in_batch = 0;         // the first ones
     size_t singly = 0;           // the first ones are known to make no batch

@@ -162,7 +162,8 @@ size_t Dispatcher::RunRequests(Session& session, std::string_view input, Now now
       clients.WakeAt(now.monotonic_us);
       break;
     }
-    if (used != 0 && used >= prefetched_until)
+    // Calls that have to wait would not find their keys in the cache any more.
+    if (used != 0 && used >= prefetched_until && !session.order.has_waiting)
       prefetched_until = used + PrefetchKeys(session, input.substr(used));
     // Internal clients have no size limit: an import's payload may exceed proto-max-bulk-len.
     const resp::RequestLimits limits{
