@@ -1,5 +1,5 @@
 // Keeps messages from other nodes that have to wait: for a quiet moment, in which no key is open
-// (decision/quiet.h), or for the end of a hold.
+// (decision/open_key_barrier.h), or for the end of a hold.
 #pragma once
 
 #include <deque>

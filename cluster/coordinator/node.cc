@@ -60,7 +60,7 @@ void Node::FollowLinks(Time now) {
   if (ways_.Look(now.monotonic_us)) standings_.Look(store_.hints(), now.monotonic_us);
 }
 
-const Ways& Node::ways(Time now) {
+const WaysToMajority& Node::ways(Time now) {
   if (ways_.is_outdated()) FollowLinks(now);
   return ways_;
 }
@@ -222,8 +222,9 @@ void Node::OnTime(Time now) {
   waits_.OnTime(now);
 }
 
-// Does the work that has waited for a quiet moment, in which no key is open (decision/quiet.h). The
-// deferred messages are handled first, since their senders are waiting for answers.
+// Does the work that has waited for a quiet moment, in which no key is open
+// (decision/open_key_barrier.h). The deferred messages are handled first, since their senders are
+// waiting for answers.
 void Node::WorkInQuiet(Time now) {
   quiet_.NoteServed();
   Replay(deferred_, now);

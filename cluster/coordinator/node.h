@@ -19,6 +19,8 @@
 #include <vector>
 
 #include "cluster/base/service_health.h"
+#include "cluster/coordinator/background_repair.h"
+#include "cluster/coordinator/cluster_verify_service.h"
 #include "cluster/coordinator/copies_waits.h"
 #include "cluster/coordinator/deferred_messages.h"
 #include "cluster/coordinator/disk_watch.h"
@@ -28,10 +30,8 @@
 #include "cluster/coordinator/read_leases.h"
 #include "cluster/coordinator/reads.h"
 #include "cluster/coordinator/regions.h"
-#include "cluster/coordinator/repair.h"
 #include "cluster/coordinator/replica_service.h"
 #include "cluster/coordinator/routing.h"
-#include "cluster/coordinator/verifier.h"
 #include "cluster/coordinator/writes.h"
 #include "cluster/decision/teams.h"
 #include "cluster/members/gossip.h"
@@ -51,8 +51,8 @@ class Node {
     CopiesWait::Options wait;
     Peers::Options peers;
     Gossip::Options gossip;
-    Repair::Options repair;
-    Verifier::Options verifier;
+    BackgroundRepair::Options repair;
+    ClusterVerifyService::Options verifier;
     ReadLeases::Options lone_reads;
     TeamOptions teams;
     RegionStream::Options regions;
@@ -62,7 +62,7 @@ class Node {
     bool has_disk = true;
   };
   // The result of a request. NextEvent returns one Event for each request.
-  using Event = std::variant<ReadDone, WriteDone, ListDone, WaitDone, Verifier::Done>;
+  using Event = std::variant<ReadDone, WriteDone, ListDone, WaitDone, ClusterVerifyService::Done>;
 
   // `store` must outlive the Node. `options.self` must be a member of `ring`.
   Node(Replica& store, Ring ring, const Options& options);
@@ -88,20 +88,20 @@ class Node {
   Hints& hints() { return store_.hints(); }
   const Standings& standings() const { return standings_; }
   // The result is up to date.
-  const Ways& ways(Time now);
-  const Ways& ways() const { return ways_; }
+  const WaysToMajority& ways(Time now);
+  const WaysToMajority& ways() const { return ways_; }
   const Routing& routing() const { return routing_; }
   Reads& reads() { return reads_; }
   Writes& writes() { return writes_; }
   const Writes& writes() const { return writes_; }
   CopiesWaits& waits() { return waits_; }
-  Repair& repair() { return repair_; }
-  const Repair& repair() const { return repair_; }
+  BackgroundRepair& repair() { return repair_; }
+  const BackgroundRepair& repair() const { return repair_; }
   ReadLeases& leases() { return leases_; }
   const ReadLeases& leases() const { return leases_; }
   Teams& teams() { return teams_; }
-  Quiet& quiet() { return quiet_; }
-  Verifier& verifier() { return verifier_; }
+  OpenKeyBarrier& quiet() { return quiet_; }
+  ClusterVerifyService& verifier() { return verifier_; }
   Regions& regions() { return regions_; }
 
   // Sets whether an atomic block may have keys in several slots, if these belong to one team. If
@@ -217,7 +217,7 @@ class Node {
   Gossip gossip_;
   SelfStatus status_;
   TurnState turn_;
-  Quiet quiet_{store_.open_keys()};
+  OpenKeyBarrier quiet_{store_.open_keys()};
   DeferredMessages deferred_;
   DeferredMessages behind_holds_;
   std::function<bool(const KeyRef&)> is_held_;
@@ -233,14 +233,14 @@ class Node {
   // The parts of the Node. Each part uses only the parts that are declared before it.
   EpochGate epochs_{statistics_};
   DiskWatch disk_{options_.self, store_, peers_};
-  Repair repair_{context_, options_.repair};
-  Verifier verifier_{ring_, peers_, repair_.anti_entropy().service(), options_.self,
-                     options_.verifier};
+  BackgroundRepair repair_{context_, options_.repair};
+  ClusterVerifyService verifier_{ring_, peers_, repair_.anti_entropy().service(), options_.self,
+                                 options_.verifier};
   Standings standings_{options_.self, ring_, peers_};
   CoordinatorChoice choice_{options_.self, ring_, peers_, repair_.copies(), standings_};
-  Ways ways_{options_.self,
-             {ring_, peers_, repair_.copies(), choice_, standings_},
-             options_.teams.timeout_us};
+  WaysToMajority ways_{options_.self,
+                       {ring_, peers_, repair_.copies(), choice_, standings_},
+                       options_.teams.timeout_us};
   Teams teams_{
       {options_.self, store_, ring_, peers_, repair_.copies(), standings_, choice_, ways_,
        repair_.collector(), repair_.anti_entropy(), repair_.delivery(), quiet_, statistics_},

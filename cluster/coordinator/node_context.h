@@ -6,7 +6,7 @@
 
 #include "cluster/base/node_id.h"
 #include "cluster/base/node_statistics.h"
-#include "cluster/decision/quiet.h"
+#include "cluster/decision/open_key_barrier.h"
 #include "cluster/members/peers.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
@@ -59,7 +59,7 @@ struct NodeContext {
   Peers& peers;
   const SelfStatus& status;
   TurnState& turn;
-  Quiet& quiet;
+  OpenKeyBarrier& quiet;
   RequestNumbers& numbers;
   NodeStatistics& statistics;
 };

@@ -145,7 +145,8 @@ void Reads::SeeOwnWrites(const KeyRef& ref, Partition partition, Context& seen) 
 
 // This node is no owner, but may hold a hinted record of the key. The command will see that record
 // whichever nodes answer the read, so the owners must be asked whether it is outdated
-// (old_hints.h). The record's pages are loaded only if there is a healthy owner to ask about them.
+// (stand_in_record_filter.h). The record's pages are loaded only if there is a healthy owner to ask
+// about them.
 void Reads::NoteOwnHint(Request& request, const Candidates& candidates) {
   const auto own = store_.LoadContainer(request.ref(), loaded_);
   if (!own) return;
@@ -180,12 +181,12 @@ bool Reads::MustRefuseOldCopy(const Request& request) const {
   return store_.IsComplete(request.partition) || routing_.NearestOwnerOf(request.ref()) != self_;
 }
 
-// Adds the record of a stand-in or of a rebuilding owner to the read's OldHints. Returns true if
-// the record has new dots, which the owners have to be asked about.
+// Adds the record of a stand-in or of a rebuilding owner to the read's StandInRecordFilter. Returns
+// true if the record has new dots, which the owners have to be asked about.
 bool Reads::NoteOldHint(Request& request, const Container& record) {
   if ((record.IsDeleted() && !record.paging) || IsPlanted(Mutation::kBelievesOldHints))
     return false;
-  if (request.old_hints == nullptr) request.old_hints = std::make_unique<OldHints>();
+  if (request.old_hints == nullptr) request.old_hints = std::make_unique<StandInRecordFilter>();
   return request.old_hints->Add(record);
 }
 

@@ -14,11 +14,11 @@
 #include "cluster/base/spares.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/node_context.h"
-#include "cluster/coordinator/old_hints.h"
 #include "cluster/coordinator/page_catch_up.h"
 #include "cluster/coordinator/read_quorum.h"
 #include "cluster/coordinator/request_table.h"
 #include "cluster/coordinator/routing.h"
+#include "cluster/coordinator/stand_in_record_filter.h"
 #include "cluster/repair/horizons.h"
 
 namespace cartwheel::cluster {
@@ -80,7 +80,8 @@ class Reads {
     PageCatchUp::Wanted pages;
     // The digest of this node's own answer. A peer with the same digest sends no container.
     std::optional<ContainerDigest> known;
-    std::unique_ptr<OldHints> old_hints;  // the records that may be old; nullptr if there are none
+    std::unique_ptr<StandInRecordFilter>
+        old_hints;  // the records that may be old; nullptr if there are none
     // The number of the last turn whose uncommitted changes this node's answer may show, or 0.
     uint64_t shows_turn = 0;
     int64_t told_at_us = 0;  // when to report a delayed kTooFew outcome; 0 if none

@@ -24,8 +24,8 @@
 
 #include "cluster/base/time.h"
 #include "cluster/coordinator/region_waits.h"
-#include "cluster/members/other_regions.h"
 #include "cluster/members/peers.h"
+#include "cluster/members/region_contact_choice.h"
 #include "cluster/repair/hint_delivery.h"
 #include "cluster/repair/tombstone_collector.h"
 #include "cluster/replica/replica.h"
@@ -53,7 +53,7 @@ class RegionStream {
     Replica& store;
     const Ring& ring;
     Peers& peers;
-    const OtherRegions& regions;
+    const RegionContactChoice& regions;
     const TombstoneCollector& collector;
 
     HintDelivery& delivery;
@@ -81,8 +81,8 @@ class RegionStream {
   void OnTime(Time now);
   int64_t NextDeadline() const { return next_look_us_; }
   // For each copy that was refused because its receiver needs the whole record, sends the current
-  // record. Call only while no key is open (decision/quiet.h), so that the records hold only chosen
-  // effects.
+  // record. Call only while no key is open (decision/open_key_barrier.h), so that the records hold
+  // only chosen effects.
   void SendRefusedAgain(Time now);
   bool has_refused() const { return !refused_.empty(); }
   void Committed(bool committed);

@@ -12,7 +12,7 @@
 #include "cluster/base/levels.h"
 #include "cluster/coordinator/region_stream.h"
 #include "cluster/coordinator/region_waits.h"
-#include "cluster/members/other_regions.h"
+#include "cluster/members/region_contact_choice.h"
 
 namespace cartwheel::cluster {
 
@@ -82,7 +82,7 @@ class Regions {
   const TombstoneCollector& collector_;
   const Absences& absences_;
   NodeId self_;
-  OtherRegions others_;
+  RegionContactChoice others_;
   RegionWaits waits_;
   RegionStream stream_;
 };

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "cluster/base/time.h"
+#include "cluster/coordinator/background_repair.h"
 #include "cluster/coordinator/disk_watch.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/regions.h"
-#include "cluster/coordinator/repair.h"
 #include "cluster/decision/teams.h"
 
 namespace cartwheel::cluster {
@@ -23,7 +23,7 @@ class ReplicaService {
   struct Parts {
     const DiskWatch& disk;
     EpochGate& epochs;
-    Repair& repair;
+    BackgroundRepair& repair;
     Teams& teams;
     Regions& regions;
   };

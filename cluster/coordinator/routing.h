@@ -9,8 +9,8 @@
 #include "cluster/base/levels.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/regions.h"
-#include "cluster/members/copies_known.h"
-#include "cluster/members/ways.h"
+#include "cluster/members/replica_completeness.h"
+#include "cluster/members/ways_to_majority.h"
 #include "cluster/repair/tombstone_collector.h"
 
 namespace cartwheel::cluster {
@@ -18,9 +18,9 @@ namespace cartwheel::cluster {
 class Routing {
  public:
   struct Parts {
-    const CopiesKnown& copies;
+    const ReplicaCompleteness& copies;
     const CoordinatorChoice& choice;
-    const Ways& ways;
+    const WaysToMajority& ways;
     const TombstoneCollector& collector;
     const Regions& regions;
     const bool& joins_slots;  // if false, keys of different slots never count as keys of one team

@@ -21,11 +21,11 @@
 #include <vector>
 
 #include "cluster/base/spares.h"
+#include "cluster/coordinator/background_repair.h"
 #include "cluster/coordinator/epoch_gate.h"
 #include "cluster/coordinator/node_context.h"
 #include "cluster/coordinator/read_leases.h"
 #include "cluster/coordinator/regions.h"
-#include "cluster/coordinator/repair.h"
 #include "cluster/coordinator/request_table.h"
 #include "cluster/coordinator/routing.h"
 #include "cluster/coordinator/write_quorum.h"
@@ -50,7 +50,7 @@ class Writes {
   struct Parts {
     const Routing& routing;
     EpochGate& epochs;
-    Repair& repair;
+    BackgroundRepair& repair;
     ReadLeases& lone_reads;
     Teams& teams;
     Regions& regions;
@@ -91,7 +91,7 @@ class Writes {
   void On(NodeId from, const ReplicateReply& message, Time now);
   void On(const LogNews::Outcome& outcome, Time now);
   void On(const LogNews::Receipt& receipt, Time now);
-  // Sends the records that had to wait for a moment in which no key is open (quiet.h).
+  // Sends the records that had to wait for a moment in which no key is open (open_key_barrier.h).
   void OnQuiet(Time now);
   void PeerDown(NodeId peer, Time now);
   void RingChanged(Time now);
@@ -158,12 +158,12 @@ class Writes {
   Peers& peers_;
   const SelfStatus& status_;
   TurnState& turn_;
-  Quiet& quiet_;
+  OpenKeyBarrier& quiet_;
   RequestNumbers& numbers_;
   NodeStatistics& statistics_;
   const Routing& routing_;
   EpochGate& epochs_;
-  Repair& repair_;
+  BackgroundRepair& repair_;
   ReadLeases& leases_;
   Teams& teams_;
   Regions& regions_;

@@ -26,7 +26,7 @@ NodeId ThirdFor(const TeamContext& context, NodeId heir, const HandOver& message
 // Each repeated HandOver also names newer plain writes, which may still be on their way here. If
 // each one set a new goal, this replica might never reach it. So the dots of the first HandOver
 // stay the goal for TeamOptions::deadline_us.
-void Arrivals::On(NodeId from, const HandOver& message, int64_t now_us) {
+void HandOverReceiver::On(NodeId from, const HandOver& message, int64_t now_us) {
   for (const auto& [partition, epoch, word] : message.words.partitions) {
     if (epoch < context_.ring.EpochOf(partition)) continue;
     const auto [at, is_new] = awaited_.try_emplace(partition);
@@ -40,7 +40,7 @@ void Arrivals::On(NodeId from, const HandOver& message, int64_t now_us) {
   next_us_ = now_us;
 }
 
-void Arrivals::RingChanged() {
+void HandOverReceiver::RingChanged() {
   const Ring& ring = context_.ring;
   std::erase_if(awaited_,
                 [&](const auto& each) { return each.second.epoch < ring.EpochOf(each.first); });
@@ -49,7 +49,7 @@ void Arrivals::RingChanged() {
   next_us_ = 0;
 }
 
-bool Arrivals::OnTime(int64_t now_us) {
+bool HandOverReceiver::OnTime(int64_t now_us) {
   if (now_us < NextDeadline()) return false;
   next_us_ = now_us + context_.options.retry_us;
   Replica& store = context_.store;
@@ -73,7 +73,7 @@ bool Arrivals::OnTime(int64_t now_us) {
 
 // A partition no longer counts if its vnode has lost data since the arrival. Such a vnode rebuilds,
 // or has another actor than at the arrival.
-PartitionSet Arrivals::Arrived() const {
+PartitionSet HandOverReceiver::Arrived() const {
   PartitionSet arrived;
   for (const auto& [partition, at] : arrived_) {
     const Vnode& vnode = context_.store.vnodes().Of(partition);

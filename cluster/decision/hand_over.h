@@ -20,10 +20,10 @@ namespace cartwheel::cluster {
 
 // Step 2 above, at a new owner: waits until this replica has the dots that a HandOver names, and
 // starts a comparison to fetch those that are missing.
-class Arrivals {
+class HandOverReceiver {
  public:
   // `context` must outlive this object.
-  explicit Arrivals(const TeamContext& context) : context_(context) {}
+  explicit HandOverReceiver(const TeamContext& context) : context_(context) {}
 
   void On(NodeId from, const HandOver& message, int64_t now_us);
   void RingChanged();

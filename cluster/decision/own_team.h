@@ -7,9 +7,9 @@
 #include <map>
 #include <optional>
 
-#include "cluster/decision/carried_writes.h"
-#include "cluster/decision/catch_up.h"
+#include "cluster/decision/coordinator_catch_up.h"
 #include "cluster/decision/election.h"
+#include "cluster/decision/logged_write_tracker.h"
 #include "cluster/decision/own_lease.h"
 #include "cluster/decision/releases.h"
 #include "cluster/decision/team_replica.h"
@@ -157,7 +157,7 @@ class OwnTeam {
   bool IsReadableIfCurrent(Partition partition) const;
   bool IsReadable(Partition partition);
   bool HasLease(Partition partition, int64_t now_us) const;
-  CarriedWrites::OnMissed Owing() {
+  LoggedWriteTracker::OnMissed Owing() {
     return [this](NodeId node, std::string_view names) { replica_.Owe(node, names, now_); };
   }
   void FollowLinks();
@@ -182,8 +182,8 @@ class OwnTeam {
   uint64_t peer_changes_ = UINT64_MAX;  // PeerHealth::changes() when linked_ was last updated
   TeamReplica replica_;
   Election election_{context_, id_};
-  CatchUp catch_up_{context_};
-  CarriedWrites carried_{context_.news, id_.size() - 1};
+  CoordinatorCatchUp catch_up_{context_};
+  LoggedWriteTracker carried_{context_.news, id_.size() - 1};
   LeaseGrants grants_{context_};
   OwnLease lease_{context_, id_};
   std::optional<Office> office_;

@@ -6,17 +6,17 @@
 #include <vector>
 
 #include "cluster/base/node_statistics.h"
-#include "cluster/decision/quiet.h"
+#include "cluster/decision/open_key_barrier.h"
 #include "cluster/decision/team_talk.h"
 #include "cluster/members/coordinator_choice.h"
-#include "cluster/members/ways.h"
+#include "cluster/members/ways_to_majority.h"
 #include "cluster/repair/anti_entropy.h"
 #include "cluster/repair/hint_delivery.h"
 #include "cluster/repair/tombstone_collector.h"
 
 namespace cartwheel::cluster {
 
-class Arrivals;  // hand_over.h
+class HandOverReceiver;  // hand_over.h
 
 struct TeamOptions {
   // The timeout of each step of a take-over: the sounding, and the request for promises.
@@ -81,7 +81,7 @@ struct LoggedChange {
   RequestId write;
   KeyRef ref;
   const Effect& effect;
-  bool has_quorum;  // a WriteQuorum follows it (carried_writes.h)
+  bool has_quorum;  // a WriteQuorum follows it (logged_write_tracker.h)
 };
 
 struct TeamContext {
@@ -89,16 +89,16 @@ struct TeamContext {
   Replica& store;
   const Ring& ring;
   Peers& peers;
-  const CopiesKnown& copies;
+  const ReplicaCompleteness& copies;
   const Standings& standings;
   const CoordinatorChoice& choice;
-  const Ways& ways;
+  const WaysToMajority& ways;
   TombstoneCollector& collector;
   AntiEntropy& anti_entropy;
   HintDelivery& delivery;
-  Quiet& quiet;
-  Arrivals& arrivals;
-  TeamWire& wire;
+  OpenKeyBarrier& quiet;
+  HandOverReceiver& arrivals;
+  TeamMessageFramer& wire;
   LogNews& news;
   LeaseState& leases;
   NodeStatistics& statistics;

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "cluster/base/slack.h"
+#include "cluster/base/buffer_shrink_policy.h"
 #include "cluster/replica/short_images.h"
 #include "cluster/replica/take_copy.h"
 #include "cluster/replica/undo.h"

@@ -197,7 +197,7 @@ std::optional<TeamMessage> DecodeTeamMessage(std::string_view bytes) {
   return message;
 }
 
-void TeamWire::Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word) {
+void TeamMessageFramer::Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWord& word) {
   if (!peers_.outbox().HasRoom(to)) return;
   encoded_.clear();
   AppendTeamMessage(team, epoch, word, encoded_);
@@ -208,7 +208,7 @@ void TeamWire::Send(NodeId to, const TeamId& team, uint64_t epoch, const TeamWor
   }
 }
 
-std::optional<TeamMessage> TeamWire::Take(NodeId from, const TeamTalk& part) {
+std::optional<TeamMessage> TeamMessageFramer::Take(NodeId from, const TeamTalk& part) {
   if (part.is_last && !parts_.contains(from)) return DecodeTeamMessage(part.bytes);
   parts_[from] += part.bytes;
   if (!part.is_last) return std::nullopt;
@@ -216,7 +216,7 @@ std::optional<TeamMessage> TeamWire::Take(NodeId from, const TeamTalk& part) {
   return DecodeTeamMessage(joined_);
 }
 
-void TeamWire::Trim() {
+void TeamMessageFramer::Trim() {
   GiveBackLarge(joined_);
   GiveBackLarge(encoded_);
 }

@@ -149,10 +149,10 @@ void AppendTeamMessage(const TeamId& team, uint64_t epoch, const TeamWord& word,
 std::optional<TeamMessage> DecodeTeamMessage(std::string_view bytes);
 
 // Sends messages of any length in parts that fit into frames, and joins such parts.
-class TeamWire {
+class TeamMessageFramer {
  public:
   // `peers` must outlive this object.
-  explicit TeamWire(Peers& peers, size_t most_bytes_of_part = 64UL << 20)
+  explicit TeamMessageFramer(Peers& peers, size_t most_bytes_of_part = 64UL << 20)
       : peers_(peers), most_bytes_of_part_(most_bytes_of_part) {}
 
   // Sends the message to the peer `to`. Drops it silently if the outbox for that peer has no room.

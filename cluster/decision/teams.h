@@ -31,14 +31,14 @@ class Teams final : private MergeWatcher {
     Replica& store;
     const Ring& ring;
     Peers& peers;
-    const CopiesKnown& copies;
+    const ReplicaCompleteness& copies;
     Standings& standings;
     const CoordinatorChoice& choice;
-    const Ways& ways;
+    const WaysToMajority& ways;
     TombstoneCollector& collector;
     AntiEntropy& anti_entropy;
     HintDelivery& delivery;
-    Quiet& quiet;
+    OpenKeyBarrier& quiet;
     NodeStatistics& statistics;
   };
 
@@ -64,13 +64,13 @@ class Teams final : private MergeWatcher {
   // Whether the key is open because of a decision of another team than the team of `partition`.
   bool IsOpenElsewhere(const KeyRef& ref, Partition partition) const;
   // Whether some team has open keys that are not going to be closed soon (OwnTeam::IsStalled). A
-  // quiet moment (quiet.h) is then not worth waiting for.
+  // quiet moment (open_key_barrier.h) is then not worth waiting for.
   bool IsStalled(int64_t now_us) const;
 
   // The next six are for a partition whose term this node holds. The caller changes the replica
   // while the result of Capture lives, and then calls Add. Before that it calls Share for each key
   // that the command uses, which logs the key's record unless a majority is known to have it
-  // (catch_up.h).
+  // (coordinator_catch_up.h).
   void Share(Partition partition, const KeyRef& ref, Time now);
   OpenKeys::Capture Capture(Partition partition);
   bool TakesDeltas(Partition partition);
@@ -168,11 +168,11 @@ class Teams final : private MergeWatcher {
 
   TeamOptions options_;
   Standings& standings_;
-  TeamWire wire_;
+  TeamMessageFramer wire_;
   LogNews news_;
   LeaseState leases_;
   const TeamContext context_;
-  Arrivals arrivals_{context_};
+  HandOverReceiver arrivals_{context_};
   std::map<TeamId, std::unique_ptr<OwnTeam>> teams_;
   std::array<OwnTeam*, kPartitions> of_partition_{};
   std::array<uint64_t, kPartitions> team_changes_{};  // how often each of these has changed

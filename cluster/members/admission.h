@@ -1,9 +1,10 @@
 // Lets in the nodes that ask to join, and records the new addresses of members.
 //
 // A node may join at any time if it holds no keys, but only at an address where a member has
-// reached it. The proposer (roster.h) makes one change of all requests that come within a short
-// time. A new member either owns its share at once, or owns nothing until an operator runs CLUSTER
-// COMMIT. But no member waits for the operator while keys have too few copies (enough_owners.h).
+// reached it. The proposer (member_state_table.h) makes one change of all requests that come within
+// a short time. A new member either owns its share at once, or owns nothing until an operator runs
+// CLUSTER COMMIT. But no member waits for the operator while keys have too few copies
+// (enough_owners.h).
 #pragma once
 
 #include <cstdint>
@@ -15,15 +16,15 @@
 
 #include "cluster/members/agreed_topology.h"
 #include "cluster/members/asked_addresses.h"
+#include "cluster/members/member_state_table.h"
 #include "cluster/members/own_address.h"
-#include "cluster/members/roster.h"
 
 namespace cartwheel::cluster {
 
 class Admission {
  public:
   // All arguments must outlive this object.
-  Admission(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
+  Admission(MembershipContext& context, AgreedTopology& agreed, const MemberStateTable& roster,
             AskedAddresses& addresses, const OwnAddress& own_address)
       : context_(context),
         agreed_(agreed),
@@ -77,7 +78,7 @@ class Admission {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   AskedAddresses& addresses_;
   const OwnAddress& own_address_;
   std::map<NodeId, Pending> pending_;

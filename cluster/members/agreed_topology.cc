@@ -7,7 +7,8 @@
 namespace cartwheel::cluster {
 
 AgreedTopology::AgreedTopology(MembershipContext& context,
-                               const std::optional<Register::State>& stored, FormerMembers former)
+                               const std::optional<PaxosRegister::State>& stored,
+                               FormerMembers former)
     : context_(context), former_(std::move(former)) {
   if (!stored) return;
   register_.emplace(context_.options.self, *stored, context_.options.reg, context_.Random());
@@ -28,10 +29,10 @@ const AgreedTopology::Known& AgreedTopology::stored() const {
 // ---- changes
 
 void AgreedTopology::Begin(Record record) {
-  register_.emplace(
-      context_.options.self,
-      Register::State{.chosen = std::move(record), .promised = {}, .accepted = {}, .record = {}},
-      context_.options.reg, context_.Random());
+  register_.emplace(context_.options.self,
+                    PaxosRegister::State{
+                        .chosen = std::move(record), .promised = {}, .accepted = {}, .record = {}},
+                    context_.options.reg, context_.Random());
   changed_ = true;
   storage::Check(Decode(), "a node begins with a record that it can read");
 }
@@ -109,10 +110,10 @@ AgreedTopology::Events AgreedTopology::Settle() {
 }
 
 void AgreedTopology::Drain() {
-  for (Register::Output& output : register_->TakeOutputs()) {
-    if (auto* const send = std::get_if<Register::Send>(&output)) {
+  for (PaxosRegister::Output& output : register_->TakeOutputs()) {
+    if (auto* const send = std::get_if<PaxosRegister::Send>(&output)) {
       context_.Add(MembershipContext::Talk{.to = send->to, .message = std::move(send->message)});
-    } else if (std::get<Register::Outcome>(output) == Register::Outcome::kUnknown) {
+    } else if (std::get<PaxosRegister::Outcome>(output) == PaxosRegister::Outcome::kUnknown) {
       events_.has_lost_proposal = true;
     }
   }
@@ -165,7 +166,7 @@ bool AgreedTopology::TakeChanged() {
   return changed;
 }
 
-std::optional<Register::State> AgreedTopology::TakeState() const {
+std::optional<PaxosRegister::State> AgreedTopology::TakeState() const {
   if (!register_) return std::nullopt;
   return register_->state();
 }

@@ -1,4 +1,5 @@
-// Keeps the record that the members have agreed on (register.h). That record holds the topology.
+// Keeps the record that the members have agreed on (paxos_register.h). That record holds the
+// topology.
 //
 // The *known* record is the latest agreed record that this node has and can decode. The *stored*
 // record is the one that was known at the last commit. Code outside of Membership acts only on the
@@ -14,7 +15,7 @@
 
 #include "cluster/members/former_members.h"
 #include "cluster/members/membership_context.h"
-#include "cluster/members/register.h"
+#include "cluster/members/paxos_register.h"
 #include "cluster/ring/topology.h"
 
 namespace cartwheel::cluster {
@@ -30,7 +31,7 @@ class AgreedTopology {
 
   // `stored` is the result of TakeState that was last committed, and `former` was committed with
   // it. The chosen record in `stored` must decode as a topology.
-  AgreedTopology(MembershipContext& context, const std::optional<Register::State>& stored,
+  AgreedTopology(MembershipContext& context, const std::optional<PaxosRegister::State>& stored,
                  FormerMembers former);
 
   // --- The known record
@@ -104,7 +105,7 @@ class AgreedTopology {
   // --- The end of a turn
 
   bool TakeChanged();
-  std::optional<Register::State> TakeState() const;
+  std::optional<PaxosRegister::State> TakeState() const;
   // Call this after a successful commit: the known record becomes the stored one. Returns whether
   // the stored record has changed by that.
   bool Committed();
@@ -119,7 +120,7 @@ class AgreedTopology {
   void FollowRecovery(const Topology& next, uint64_t epoch);
 
   MembershipContext& context_;
-  std::optional<Register> register_;
+  std::optional<PaxosRegister> register_;
   std::optional<Known> known_;
   std::optional<Known> stored_;
   FormerMembers former_;

@@ -14,7 +14,7 @@ namespace cartwheel::cluster {
 class ChangeDriver {
  public:
   // All arguments must outlive this object.
-  ChangeDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
+  ChangeDriver(MembershipContext& context, AgreedTopology& agreed, const MemberStateTable& roster,
                RecoveryDriver& recovery)
       : context_(context), agreed_(agreed), roster_(roster), recovery_(recovery) {}
 
@@ -43,7 +43,7 @@ class ChangeDriver {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   RecoveryDriver& recovery_;
   std::deque<MemberChange> wanted_;
 };

@@ -65,7 +65,7 @@ size_t PartitionsLostWith(const Topology& topology, NodeId node) {
 // Each overload returns why its change cannot be made, or an empty string if it can.
 struct Refusals {
   const Topology& topology;
-  const Roster& roster;
+  const MemberStateTable& roster;
   NodeId self;
 
   std::string WithoutMajority() const {
@@ -188,7 +188,7 @@ struct Refusals {
 // Each overload returns the topology after its change.
 struct Effects {
   const Topology& topology;
-  const Roster& roster;
+  const MemberStateTable& roster;
 
   // Returns kAtOnce if the owners can change without moves: some member is left to own partitions
   // (`has_owner`), no move is under way, and no member other than `without` holds keys.
@@ -319,18 +319,20 @@ MemberChange Pinned(MemberChange change, const Topology& topology) {
   return change;
 }
 
-std::string WhyNotChange(const MemberChange& change, const Topology& topology, const Roster& roster,
-                         NodeId self) {
+std::string WhyNotChange(const MemberChange& change, const Topology& topology,
+                         const MemberStateTable& roster, NodeId self) {
   return std::visit(Refusals{topology, roster, self}, change);
 }
 
-std::string WhyNotHome(const MoveHome& change, const Topology& topology, const Roster& roster) {
+std::string WhyNotHome(const MoveHome& change, const Topology& topology,
+                       const MemberStateTable& roster) {
   return WhyNotMoveHome(topology, change.region, change.is_forced, [&](NodeId node) {
     return roster.IsReached(node) && roster.Answering().contains(node);
   });
 }
 
-Topology Changed(const MemberChange& change, const Topology& topology, const Roster& roster) {
+Topology Changed(const MemberChange& change, const Topology& topology,
+                 const MemberStateTable& roster) {
   return std::visit(Effects{topology, roster}, change);
 }
 

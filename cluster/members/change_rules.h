@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "cluster/members/roster.h"
+#include "cluster/members/member_state_table.h"
 #include "cluster/ring/topology.h"
 
 namespace cartwheel::cluster {
@@ -79,12 +79,14 @@ MemberChange Pinned(MemberChange change, const Topology& topology);
 
 // Returns why the change cannot be made, as one line, or an empty string if it can. `self` is the
 // node that the operator has asked.
-std::string WhyNotChange(const MemberChange& change, const Topology& topology, const Roster& roster,
-                         NodeId self);
+std::string WhyNotChange(const MemberChange& change, const Topology& topology,
+                         const MemberStateTable& roster, NodeId self);
 // Like WhyNotChange for a move of the home, but does not require a majority of the voters.
-std::string WhyNotHome(const MoveHome& change, const Topology& topology, const Roster& roster);
+std::string WhyNotHome(const MoveHome& change, const Topology& topology,
+                       const MemberStateTable& roster);
 
 // Returns the topology after the change. It equals `topology` if the change has been made already.
-Topology Changed(const MemberChange& change, const Topology& topology, const Roster& roster);
+Topology Changed(const MemberChange& change, const Topology& topology,
+                 const MemberStateTable& roster);
 
 }  // namespace cartwheel::cluster

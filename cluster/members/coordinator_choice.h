@@ -5,8 +5,8 @@
 
 #include <compare>
 
-#include "cluster/members/copies_known.h"
 #include "cluster/members/peers.h"
+#include "cluster/members/replica_completeness.h"
 #include "cluster/members/standings.h"
 #include "cluster/ring/ring.h"
 #include "cluster/ring/team_table.h"
@@ -16,8 +16,8 @@ namespace cartwheel::cluster {
 class CoordinatorChoice {
  public:
   // All references must outlive this object.
-  CoordinatorChoice(NodeId self, const Ring& ring, const Peers& peers, const CopiesKnown& copies,
-                    const Standings& standings)
+  CoordinatorChoice(NodeId self, const Ring& ring, const Peers& peers,
+                    const ReplicaCompleteness& copies, const Standings& standings)
       : self_(self), ring_(ring), peers_(peers), copies_(copies), standings_(standings) {}
 
   // Returns the owner with the least serious Drawbacks, and among equals the first in team.ranked.
@@ -49,7 +49,7 @@ class CoordinatorChoice {
   NodeId self_;
   const Ring& ring_;
   const Peers& peers_;
-  const CopiesKnown& copies_;
+  const ReplicaCompleteness& copies_;
   const Standings& standings_;
 };
 

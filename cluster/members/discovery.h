@@ -5,10 +5,10 @@
 
 #include <cstdint>
 
+#include "cluster/members/address_spreader.h"
 #include "cluster/members/admission.h"
 #include "cluster/members/asked_addresses.h"
 #include "cluster/members/joiner.h"
-#include "cluster/members/member_places.h"
 #include "cluster/members/own_address.h"
 
 namespace cartwheel::cluster {
@@ -17,10 +17,10 @@ class Discovery {
  public:
   struct Parts {
     AgreedTopology& agreed;
-    const Roster& roster;
+    const MemberStateTable& roster;
     AskedAddresses& addresses;
     OwnAddress& own_address;
-    MemberPlaces& places;
+    AddressSpreader& places;
     Admission& admission;
     Joiner& joiner;
   };
@@ -49,10 +49,10 @@ class Discovery {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   AskedAddresses& addresses_;
   OwnAddress& own_address_;
-  MemberPlaces& places_;
+  AddressSpreader& places_;
   Admission& admission_;
   Joiner& joiner_;
 };

@@ -47,7 +47,7 @@ struct JoinRequest {
   NodeAddress address;
   std::string zone;
   uint32_t weight = 1;
-  // The asking node's record of the topology, as an encoded Chosen (register.h), or empty. A
+  // The asking node's record of the topology, as an encoded Chosen (paxos_register.h), or empty. A
   // receiver with an earlier record of the same cluster adopts it.
   std::string record;
   RingHash ring_hash = RingHash::kCrc16;

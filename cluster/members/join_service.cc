@@ -90,7 +90,7 @@ void JoinService::OnPassedOn(const JoinRequest& request, int64_t now_us) {
       request.cluster_id != agreed_.stored().topology.cluster_id)
     return;
   const bool is_member = FindMember(agreed_.stored().topology, request.node) != nullptr;
-  // No request to join: it only says where a member was found (member_places.h).
+  // No request to join: it only says where a member was found (address_spreader.h).
   if (request.boot_nonce == 0) {
     if (is_member) places_.HeardOf(request.node, request.asked);
   } else if (roster_.Proposer() == context_.options.self &&

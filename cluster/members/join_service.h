@@ -29,7 +29,8 @@ class JoinService {
   // answer can be sent at once, without waiting for the turn's commit.
   JoinReply OnRequest(const JoinRequest& request, const std::string& from_host, int64_t now_us);
   // Handles a request that a member has sent over its link. That is a request to join, meant for
-  // the proposer (roster.h), or with boot_nonce 0 the address at which a member was found.
+  // the proposer (member_state_table.h), or with boot_nonce 0 the address at which a member was
+  // found.
   void OnPassedOn(const JoinRequest& request, int64_t now_us);
 
  private:
@@ -40,10 +41,10 @@ class JoinService {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   AskedAddresses& addresses_;
   OwnAddress& own_address_;
-  MemberPlaces& places_;
+  AddressSpreader& places_;
   Admission& admission_;
   Joiner& joiner_;
   const RecoveryDriver& recovery_;

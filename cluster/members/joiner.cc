@@ -9,7 +9,7 @@
 
 namespace cartwheel::cluster {
 
-Joiner::Joiner(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
+Joiner::Joiner(MembershipContext& context, AgreedTopology& agreed, const MemberStateTable& roster,
                AskedAddresses& addresses, const OwnAddress& own_address, Admission& admission)
     : context_(context),
       agreed_(agreed),

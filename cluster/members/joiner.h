@@ -19,8 +19,8 @@
 #include "cluster/members/agreed_topology.h"
 #include "cluster/members/asked_addresses.h"
 #include "cluster/members/founding.h"
+#include "cluster/members/member_state_table.h"
 #include "cluster/members/own_address.h"
-#include "cluster/members/roster.h"
 
 namespace cartwheel::cluster {
 
@@ -34,7 +34,7 @@ class Joiner {
   };
 
   // All arguments must outlive this object.
-  Joiner(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
+  Joiner(MembershipContext& context, AgreedTopology& agreed, const MemberStateTable& roster,
          AskedAddresses& addresses, const OwnAddress& own_address, Admission& admission);
 
   // --- Creating a cluster
@@ -99,7 +99,7 @@ class Joiner {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   AskedAddresses& addresses_;
   const OwnAddress& own_address_;
   Admission& admission_;

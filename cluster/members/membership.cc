@@ -5,11 +5,11 @@
 
 namespace cartwheel::cluster {
 
-Membership::Membership(const Options& options, const std::optional<Register::State>& stored,
+Membership::Membership(const Options& options, const std::optional<PaxosRegister::State>& stored,
                        uint64_t seed, FormerMembers former)
     : context_(options, seed), agreed_(context_, stored, std::move(former)) {}
 
-// Takes in what the register (register.h) has done, and reacts to it, for example to a failed
+// Takes in what the register (paxos_register.h) has done, and reacts to it, for example to a failed
 // proposal. It runs after each input that may have reached the register.
 void Membership::Settle(int64_t now_us) {
   const AgreedTopology::Events events = agreed_.Settle();

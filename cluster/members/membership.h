@@ -31,8 +31,8 @@ class Membership {
 
   // `stored` and `former` are what the node had stored before this start (see AgreedTopology).
   // `seed` is a random number, which is new for every start of the node.
-  Membership(const Options& options, const std::optional<Register::State>& stored, uint64_t seed,
-             FormerMembers former = {});
+  Membership(const Options& options, const std::optional<PaxosRegister::State>& stored,
+             uint64_t seed, FormerMembers former = {});
   Membership(const Membership&) = delete;
   Membership& operator=(const Membership&) = delete;
 
@@ -44,12 +44,12 @@ class Membership {
   // --- The parts
 
   const AgreedTopology& agreed() const { return agreed_; }
-  Roster& roster() { return roster_; }
-  const Roster& roster() const { return roster_; }
+  MemberStateTable& roster() { return roster_; }
+  const MemberStateTable& roster() const { return roster_; }
   AskedAddresses& addresses() { return addresses_; }
   const AskedAddresses& addresses() const { return addresses_; }
-  MemberPlaces& places() { return places_; }
-  const MemberPlaces& places() const { return places_; }
+  AddressSpreader& places() { return places_; }
+  const AddressSpreader& places() const { return places_; }
   const Joiner& joiner() const { return joiner_; }
   const MoveDriver& moves() const { return moves_; }
   const RecoveryDriver& recovery() const { return recovery_; }
@@ -96,7 +96,7 @@ class Membership {
   // TakeChanged says whether there is a state to store, and TakeState returns that state. The state
   // has to be on the disk, not only committed, before Committed(true).
   bool TakeChanged() { return agreed_.TakeChanged(); }
-  std::optional<Register::State> TakeState() const { return agreed_.TakeState(); }
+  std::optional<PaxosRegister::State> TakeState() const { return agreed_.TakeState(); }
   // Reports the result of the turn's commit. If the commit has failed, all outputs except Tell and
   // Notice are dropped, and the state still has to be stored by a later commit.
   void Committed(bool committed);
@@ -111,10 +111,10 @@ class Membership {
   // Each part uses only the parts that are declared above it.
   MembershipContext context_;
   AgreedTopology agreed_;
-  Roster roster_{context_, agreed_};
+  MemberStateTable roster_{context_, agreed_};
   AskedAddresses addresses_{context_};
   OwnAddress own_address_{context_, agreed_, roster_, addresses_};
-  MemberPlaces places_{context_, agreed_, roster_};
+  AddressSpreader places_{context_, agreed_, roster_};
   Admission admission_{context_, agreed_, roster_, addresses_, own_address_};
   Joiner joiner_{context_, agreed_, roster_, addresses_, own_address_, admission_};
   Discovery discovery_{context_, parts()};

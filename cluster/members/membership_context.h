@@ -16,7 +16,7 @@
 #include "cluster/base/rendezvous.h"
 #include "cluster/members/founding.h"
 #include "cluster/members/join.h"
-#include "cluster/members/register.h"
+#include "cluster/members/paxos_register.h"
 #include "cluster/ring/topology.h"
 #include "cluster/wire/member_messages.h"
 
@@ -60,7 +60,7 @@ class MembershipContext {
     // Moves that make no progress for this time are halted.
     int64_t move_stuck_us = 60'000'000;
     MoveBackoff::Options halts;  // the pauses after which halted moves begin again
-    Register::Options reg;
+    PaxosRegister::Options reg;
   };
 
   // Tells the caller to connect to the address and send the request. The caller then reports the
@@ -78,8 +78,8 @@ class MembershipContext {
     NodeId to;
     MemberNews news;
   };
-  // Passes a node's request on to the proposer (roster.h), or tells a member the address at which
-  // another member was found (member_places.h).
+  // Passes a node's request on to the proposer (member_state_table.h), or tells a member the
+  // address at which another member was found (address_spreader.h).
   struct PassOn {
     NodeId to;
     JoinRequest request;  // the host in its `address` is filled in

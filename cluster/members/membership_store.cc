@@ -9,7 +9,7 @@ namespace cartwheel::cluster {
 
 using storage::Keyspace;
 
-std::expected<std::optional<Register::State>, storage::Error> LoadMembership(
+std::expected<std::optional<PaxosRegister::State>, storage::Error> LoadMembership(
     storage::Engine& engine) {
   const auto stored = engine.Get(Keyspace::kMeta, kRegisterKey);
   if (!stored) return std::nullopt;
@@ -29,7 +29,7 @@ std::expected<std::optional<Register::State>, storage::Error> LoadMembership(
   return *state;
 }
 
-void StageMembership(const std::optional<Register::State>& state, storage::Engine& engine) {
+void StageMembership(const std::optional<PaxosRegister::State>& state, storage::Engine& engine) {
   if (state) {
     engine.Put(Keyspace::kMeta, kRegisterKey, EncodeRegisterState(*state));
   } else {

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "cluster/members/former_members.h"
-#include "cluster/members/register.h"
+#include "cluster/members/paxos_register.h"
 #include "storage/engine.h"
 
 namespace cartwheel::cluster {
@@ -16,11 +16,11 @@ inline constexpr std::string_view kRegisterKey = "register";
 
 // Returns the stored state, or nullopt if there is none. Fails if the state is damaged or was
 // written by a later release: a voter that forgot its promises could break them.
-std::expected<std::optional<Register::State>, storage::Error> LoadMembership(
+std::expected<std::optional<PaxosRegister::State>, storage::Error> LoadMembership(
     storage::Engine& engine);
 
 // Writes the state into the engine's pending batch. If `state` is nullopt, deletes the entry.
-void StageMembership(const std::optional<Register::State>& state, storage::Engine& engine);
+void StageMembership(const std::optional<PaxosRegister::State>& state, storage::Engine& engine);
 
 // Returns an empty list if the entry is missing or cannot be read. That does little harm: a former
 // member that misses this node still asks at this node's address by itself.

@@ -1,6 +1,6 @@
 // Moves partitions to their new owners step by step (moves.h), while this node is the proposer, the
-// member that proposes changes of the topology (roster.h). The driver halts moves that make no
-// progress, and tries them again later.
+// member that proposes changes of the topology (member_state_table.h). The driver halts moves that
+// make no progress, and tries them again later.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 #include "cluster/base/move_backoff.h"
 #include "cluster/members/agreed_topology.h"
-#include "cluster/members/roster.h"
+#include "cluster/members/member_state_table.h"
 #include "cluster/ring/moves.h"
 
 namespace cartwheel::cluster {
@@ -19,7 +19,7 @@ namespace cartwheel::cluster {
 class MoveDriver {
  public:
   // All arguments outlive this object.
-  MoveDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster)
+  MoveDriver(MembershipContext& context, AgreedTopology& agreed, const MemberStateTable& roster)
       : context_(context), agreed_(agreed), roster_(roster), move_backoff_(context.options.halts) {}
 
   // Whether partitions move or are about to move, or a member that has given away all its
@@ -67,7 +67,7 @@ class MoveDriver {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   MoveBackoff move_backoff_;
   int64_t next_move_us_ = 0;
   int64_t moved_us_ = INT64_MIN / 2;     // when the last step was proposed

@@ -2,7 +2,8 @@
 //
 // A member may have another address after a restart. So it sends a question (join.h) to the address
 // that the agreed topology has for it, and checks whether the answer comes from itself. If not, it
-// keeps sending its new address to the proposer (roster.h) until the topology has that address.
+// keeps sending its new address to the proposer (member_state_table.h) until the topology has that
+// address.
 #pragma once
 
 #include <cstdint>
@@ -11,15 +12,15 @@
 
 #include "cluster/members/agreed_topology.h"
 #include "cluster/members/asked_addresses.h"
-#include "cluster/members/roster.h"
+#include "cluster/members/member_state_table.h"
 
 namespace cartwheel::cluster {
 
 class OwnAddress {
  public:
   // All arguments outlive this object.
-  OwnAddress(MembershipContext& context, const AgreedTopology& agreed, const Roster& roster,
-             const AskedAddresses& addresses)
+  OwnAddress(MembershipContext& context, const AgreedTopology& agreed,
+             const MemberStateTable& roster, const AskedAddresses& addresses)
       : context_(context), agreed_(agreed), roster_(roster), addresses_(addresses) {}
 
   // Notes that a question which this node sent to the address has arrived at this node itself. The
@@ -53,7 +54,7 @@ class OwnAddress {
 
   MembershipContext& context_;
   const AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   const AskedAddresses& addresses_;
   NodeAddress self_found_;
   std::string seen_host_;

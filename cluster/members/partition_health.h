@@ -5,7 +5,7 @@
 
 #include "cluster/base/levels.h"
 #include "cluster/base/service_health.h"
-#include "cluster/members/copies_known.h"
+#include "cluster/members/replica_completeness.h"
 #include "cluster/ring/ring.h"
 
 namespace cartwheel::cluster {
@@ -13,7 +13,7 @@ namespace cartwheel::cluster {
 // What this node knows of the other members now.
 struct Sight {
   const Ring& ring;
-  const CopiesKnown& copies;
+  const ReplicaCompleteness& copies;
   std::function<bool(NodeId)> answers;
   // Whether commands reach a majority of the partition's owners in this region that has room.
   std::function<bool(Partition)> reaches_majority;

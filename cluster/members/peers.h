@@ -13,11 +13,11 @@
 #include "cluster/base/time.h"
 #include "cluster/members/cluster_version.h"
 #include "cluster/members/outbox.h"
-#include "cluster/members/own_absence.h"
 #include "cluster/members/peer_health.h"
 #include "cluster/members/peer_latency.h"
 #include "cluster/members/peer_status.h"
 #include "cluster/members/peer_table.h"
+#include "cluster/members/peers_not_yet_reached.h"
 #include "cluster/ring/ring.h"
 #include "cluster/wire/owner_talk.h"
 
@@ -92,7 +92,8 @@ class Peers {
     return std::min({next_ping_us_, next_doubt_us_, health_.NextDeadline()});
   }
   void PingAnswered(NodeId node, int64_t pinged_us) { own_absence_.NoteReached(node, pinged_us); }
-  // Whether this node was absent itself, and has not reached the peer since (own_absence.h).
+  // Whether this node was absent itself, and has not reached the peer since
+  // (peers_not_yet_reached.h).
   bool IsUnreached(NodeId node, int64_t now_us) const {
     return own_absence_.IsUnreached(node, IsOverdue(now_us));
   }
@@ -108,7 +109,7 @@ class Peers {
   Options options_;
   PeerLatency latency_;
   PeerHealth health_{latency_};
-  OwnAbsence own_absence_{health_};
+  PeersNotYetReached own_absence_{health_};
   PeerStatus status_{self_};
   ClusterVersion version_;
   Outbox outbox_{options_.max_backlog_bytes};

@@ -1,5 +1,5 @@
-// How a cluster goes on when most of its voters are lost, so that the register (register.h) cannot
-// agree on anything. One member then makes the register's next record alone: a *recovery*.
+// How a cluster goes on when most of its voters are lost, so that the register (paxos_register.h)
+// cannot agree on anything. One member then makes the register's next record alone: a *recovery*.
 //
 // No node can tell a lost member from one that is cut off. So the voters may still run, and choose
 // records of their own: a second history. Three rules join the two histories into one cluster:
@@ -29,7 +29,7 @@
 
 #include "cluster/base/levels.h"
 #include "cluster/base/node_id.h"
-#include "cluster/members/register.h"
+#include "cluster/members/paxos_register.h"
 #include "cluster/ring/topology.h"
 
 namespace cartwheel::cluster {

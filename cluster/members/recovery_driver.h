@@ -23,7 +23,7 @@ namespace cartwheel::cluster {
 class RecoveryDriver {
  public:
   // All arguments outlive this object.
-  RecoveryDriver(MembershipContext& context, AgreedTopology& agreed, const Roster& roster,
+  RecoveryDriver(MembershipContext& context, AgreedTopology& agreed, const MemberStateTable& roster,
                  const AskedAddresses& addresses, const Admission& admission, Joiner& joiner,
                  MoveDriver& moves)
       : context_(context),
@@ -56,7 +56,7 @@ class RecoveryDriver {
 
   MembershipContext& context_;
   AgreedTopology& agreed_;
-  const Roster& roster_;
+  const MemberStateTable& roster_;
   const AskedAddresses& addresses_;
   const Admission& admission_;
   Joiner& joiner_;

@@ -137,7 +137,7 @@ std::optional<Record> DecodeChosen(std::string_view bytes) {
   return std::move(chosen->record);
 }
 
-std::string EncodeRegisterState(const Register::State& state) {
+std::string EncodeRegisterState(const PaxosRegister::State& state) {
   std::string bytes;
   RegisterWriter out(bytes);
   out.U8(kStateFormat).Put(state.chosen).Put(state.promised).Put(state.accepted).Put(state.record);
@@ -145,14 +145,14 @@ std::string EncodeRegisterState(const Register::State& state) {
   return bytes;
 }
 
-std::expected<Register::State, std::string> DecodeRegisterState(std::string_view bytes) {
+std::expected<PaxosRegister::State, std::string> DecodeRegisterState(std::string_view bytes) {
   if (bytes.empty()) return std::unexpected("it is empty");
   if (static_cast<uint8_t>(bytes.front()) != kStateFormat) {
     return std::unexpected("it was written by a later version");
   }
   const size_t covered = bytes.size() - std::min(bytes.size(), kRegisterChecksumBytes);
   RegisterReader in(bytes.substr(1, covered == 0 ? 0 : covered - 1));
-  Register::State state;
+  PaxosRegister::State state;
   state.chosen = in.TakeRecord();
   state.promised = in.TakeBallot();
   state.accepted = in.TakeBallot();

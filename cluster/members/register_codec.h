@@ -1,4 +1,4 @@
-// Encodes and decodes the messages and the stored state of the register (register.h).
+// Encodes and decodes the messages and the stored state of the register (paxos_register.h).
 //
 //   message  u8 type, then: 1 prepare: u64 epoch, ballot; 2 promise: u64 epoch, ballot, ballot,
 //            record; 3 accept: ballot, record; 4 accepted: u64 epoch, ballot; 5 rejected: u64
@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/members/register.h"
+#include "cluster/members/paxos_register.h"
 
 namespace cartwheel::cluster {
 
@@ -26,7 +26,7 @@ std::expected<RegisterMessage, std::string> DecodeRegisterMessage(std::string_vi
 // are not an encoded Chosen message.
 std::optional<Record> DecodeChosen(std::string_view bytes);
 
-std::string EncodeRegisterState(const Register::State& state);
-std::expected<Register::State, std::string> DecodeRegisterState(std::string_view bytes);
+std::string EncodeRegisterState(const PaxosRegister::State& state);
+std::expected<PaxosRegister::State, std::string> DecodeRegisterState(std::string_view bytes);
 
 }  // namespace cartwheel::cluster

@@ -141,7 +141,7 @@ struct Page {
 };
 
 struct Paging {
-  // Empty, or the *cleared* dots and the *drafts*, encoded as cleared.h says. An item with a
+  // Empty, or the *cleared* dots and the *drafts*, encoded as cleared_dots.h says. An item with a
   // cleared dot is deleted, even if a page still holds it (docs/internals/versions.md: R11). The
   // items of a draft are not shown yet (R15).
   std::string cleared;

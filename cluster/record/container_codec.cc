@@ -9,7 +9,7 @@
 
 #include "cluster/base/encoding.h"
 #include "cluster/base/varint.h"
-#include "cluster/record/cleared.h"
+#include "cluster/record/cleared_dots.h"
 #include "cluster/record/container_reader.h"
 #include "cluster/record/dot.h"
 #include "cluster/record/element_codec.h"
@@ -216,8 +216,9 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   if (container.has_siblings) flags |= kHasSiblings;
   const bool has_elements = HasElements(container);
   const OptionalPaging& paging = container.paging;
-  const uint8_t format =
-      has_elements ? FormatOf(container, std::is_same_v<Actors, StoredActors>) : kContainerFormat;
+  const uint8_t format = has_elements
+                             ? FormatOf(container, std::is_same_v<Actors, ActorNumberWriter>)
+                             : kContainerFormat;
   *at++ = static_cast<char>(format << 4 | flags);
   at = PutContext(actors, container.context.intervals(), container.decision, at);
   at = PutVarint(container.versions.size(), at);
@@ -229,7 +230,7 @@ char* PutContainer(const Actors& actors, const Container& container, uint8_t fla
   at = PutElements(actors, container, at, base);
   if (!paging) return at;
   at = PutBytes(paging->cleared, PutVarint(paging->cleared.size(), at));
-  if (std::is_same_v<Actors, StoredActors>) {
+  if (std::is_same_v<Actors, ActorNumberWriter>) {
     *at++ = static_cast<char>(paging->type);
     return PutContext(actors, paging->strays.intervals(), 0, at);
   }
@@ -497,7 +498,7 @@ void EncodeStored(std::string_view store_key, const Container& container, ActorT
   // Unlike resize, resize_and_overwrite does not first fill the new bytes with zeros.
   out.resize_and_overwrite(MostBytes(container), [&](char* begin, size_t) {
     char* const end =
-        PutContainer(StoredActors(actors), container, StoredFlags(container), begin, base);
+        PutContainer(ActorNumberWriter(actors), container, StoredFlags(container), begin, base);
     return AppendChecksum(store_key, begin, end);
   });
 }
@@ -509,9 +510,10 @@ void EncodeStored(std::string_view store_key, const Container& container,
   out.resize_and_overwrite(MostBytes(container) + MostBytes(packed), [&](char* begin, size_t) {
     char* at = begin;
     *at++ = static_cast<char>(FormatOf(packed) << 4 | flags);
-    at = PutContext(StoredActors(actors), container.context.intervals(), container.decision, at);
+    at = PutContext(ActorNumberWriter(actors), container.context.intervals(), container.decision,
+                    at);
     at = PutVarint(0, at);  // the number of versions
-    at = PutElementCounters(StoredActors(actors), container.element_counters, at);
+    at = PutElementCounters(ActorNumberWriter(actors), container.element_counters, at);
     return AppendChecksum(store_key, begin, PutPacked(packed, at));
   });
 }
@@ -521,7 +523,8 @@ void EncodeStored(std::string_view store_key, const PlainKey& key, ActorTable& a
   const int flags =
       (key.own_contiguous ? kOwnContiguous : 0) | (MayBeHidden(key) ? kMayBeHidden : 0);
   out.resize_and_overwrite(MostBytes(key), [&](char* begin, size_t) {
-    return AppendChecksum(store_key, begin, PutPlainKey(StoredActors(actors), key, flags, begin));
+    return AppendChecksum(store_key, begin,
+                          PutPlainKey(ActorNumberWriter(actors), key, flags, begin));
   });
 }
 

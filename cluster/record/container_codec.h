@@ -18,9 +18,9 @@
 //   format 3, of a collection: varint number of its counters, of each: u8 type, varint length and
 //           name, counter; and the elements (element_codec.h)
 //   format 4, of a root: as format 3, whose elements are expiries; varint length and the dots that
-//           are cleared, with the drafts, which are collections that are not shown yet (cleared.h).
-//           Then in the stored form: u8 type, and the strays as a context. In a message: varint
-//           number of pages, of each: its range (page_range.h), container
+//           are cleared, with the drafts, which are collections that are not shown yet
+//           (cleared_dots.h). Then in the stored form: u8 type, and the strays as a context. In a
+//           message: varint number of pages, of each: its range (page_range.h), container
 //   formats 5 and 6: as 3 and 4. 5 is for stream items or fields that expire, 6 for a stream's
 //           stored root
 //   format 8: as 4, for a root whose cleared dots have trims, or the stored root of a document or

@@ -57,9 +57,9 @@ constexpr uint64_t FromZigZag(uint64_t number) {
 }
 
 // Writes an actor as stored records name it: by its small number in the partition's ActorTable.
-class StoredActors {
+class ActorNumberWriter {
  public:
-  explicit StoredActors(ActorTable& actors) : actors_(actors) {}
+  explicit ActorNumberWriter(ActorTable& actors) : actors_(actors) {}
   char* Put(ActorId actor, char* at) const { return PutVarint(actors_.NumberOf(actor), at); }
 
  private:

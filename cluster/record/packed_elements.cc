@@ -389,7 +389,7 @@ std::optional<PackedElements> Edit(const PackedElements& packed, std::span<const
     for (const EditStep& step : steps) {
       copy_until(step.begin);
       if (step.put != nullptr) {
-        at = PutElement(StoredActors(actors), *step.put, packed.base, at);
+        at = PutElement(ActorNumberWriter(actors), *step.put, packed.base, at);
       }
       copied = step.end;
     }
@@ -414,7 +414,7 @@ void EditExpiry(PackedElements& packed, const Element* expiry, ActorTable& actor
   packed.expire_at = kNoExpiry;
   if (expiry == nullptr) return;
   out.resize(2 * kMostElementFrame);  // for the base and the element
-  packed.expiry_bytes = {out.data(), PutElementsOfType(StoredActors(actors), {expiry, 1},
+  packed.expiry_bytes = {out.data(), PutElementsOfType(ActorNumberWriter(actors), {expiry, 1},
                                                        /*type_follows=*/true, out.data())};
   if (expiry->order != kNeverExpires) packed.expire_at = static_cast<ExpireAt>(expiry->order);
 }

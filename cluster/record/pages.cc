@@ -200,7 +200,7 @@ DotList LiveDotsOfItems(const Container& page) {
 }
 
 // Trims are of lists and streams, which have no counters.
-bool DropCleared(Container& page, const Cleared& cleared) {
+bool DropCleared(Container& page, const ClearedDots& cleared) {
   const auto is_trimmed = [&cleared](const Element& each) { return cleared.HasTrimmed(each); };
   const bool has_trimmed = cleared.trims() > 0 && EraseElements(page.elements, is_trimmed) > 0;
   if (has_trimmed && page.has_siblings) NoteSiblings(page);

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/record/cleared.h"
+#include "cluster/record/cleared_dots.h"
 #include "cluster/record/container.h"
 #include "cluster/record/dot_list.h"
 
@@ -52,6 +52,6 @@ DotList LiveDotsOfItems(const Container& page);
 // Removes the elements for which `goes(dot)` is true, and resets the counter entries of items for
 // whose last increment it is true. Returns whether it has changed anything.
 bool DropIf(Container& page, const std::function<bool(Dot)>& goes);
-bool DropCleared(Container& page, const Cleared& cleared);
+bool DropCleared(Container& page, const ClearedDots& cleared);
 
 }  // namespace cartwheel::cluster

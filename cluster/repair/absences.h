@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "cluster/base/time.h"
-#include "cluster/members/copies_known.h"
 #include "cluster/members/peers.h"
+#include "cluster/members/replica_completeness.h"
 #include "cluster/replica/replica.h"
 #include "cluster/ring/ring.h"
 
@@ -37,7 +37,7 @@ class Absences {
   };
 
   // `store`, `ring`, `peers` and `copies` must outlive this object.
-  Absences(Replica& store, const Ring& ring, const Peers& peers, const CopiesKnown& copies,
+  Absences(Replica& store, const Ring& ring, const Peers& peers, const ReplicaCompleteness& copies,
            NodeId self, const Options& options)
       : store_(store),
         ring_(ring),
@@ -104,7 +104,7 @@ class Absences {
   Replica& store_;
   const Ring& ring_;
   const Peers& peers_;
-  const CopiesKnown& copies_;
+  const ReplicaCompleteness& copies_;
   NodeId self_;
   Options options_;
   std::map<NodeId, Missed> missed_;  // the members that are not settled

@@ -16,9 +16,9 @@
 #include <cstdint>
 
 #include "cluster/repair/comparison_service.h"
+#include "cluster/repair/merkle_root_queries.h"
 #include "cluster/repair/own_comparisons.h"
 #include "cluster/repair/repair_schedule.h"
-#include "cluster/repair/root_questions.h"
 #include "cluster/repair/tree_builder.h"
 
 namespace cartwheel::cluster {
@@ -46,7 +46,7 @@ class AntiEntropy {
 
   // Passes the message to the member that handles its type. The call may change the store.
   template <typename M>
-    requires TakerOf<OwnComparisons, M> || TakerOf<RootQuestions, M> ||
+    requires TakerOf<OwnComparisons, M> || TakerOf<MerkleRootQueries, M> ||
              TakerOf<ComparisonService, M>
   void On(NodeId from, const M& message, Time now) {
     HandToTaker(from, message, now, comparisons_, roots_, service_);
@@ -65,7 +65,7 @@ class AntiEntropy {
   TreeBuilder trees_{context_};
   RepairSchedule schedule_{context_};
   OwnComparisons comparisons_{context_, schedule_, trees_};
-  RootQuestions roots_{context_, schedule_, comparisons_};
+  MerkleRootQueries roots_{context_, schedule_, comparisons_};
   ComparisonService service_{context_, schedule_, trees_};
   ComparedPair last_begun_{};
 };

@@ -30,7 +30,7 @@ class OwnComparisons {
   void Begin(const ComparedPair& pair, int64_t now_us);
   bool IsFree(Partition partition) const;
   // Whether the limits allow one more comparison. `other_questions` is the number of questions
-  // about root hashes (root_questions.h) that wait for an answer, since these count too.
+  // about root hashes (merkle_root_queries.h) that wait for an answer, since these count too.
   bool HasRoom(size_t other_questions) const;
   size_t size() const { return under_way_.size(); }
   // Notes that the pair's root hashes were found equal, so that no comparison was needed.

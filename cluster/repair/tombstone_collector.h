@@ -1,6 +1,6 @@
 // Owners report their received dots to each other (OwnerWord), a few partitions at a time and only
 // where these have changed. They report all when a link comes up, and a partition sooner after
-// TellSoon. From these reports (bases.h) this class concludes three things:
+// TellSoon. From these reports (floor_tracker.h) this class concludes three things:
 // - Which tombstones can be forgotten: those that every owner has seen, except for owners that are
 //   given up (docs/internals/versions.md: R3; absences.h). tombstones.h lists their records. Where
 //   that list is incomplete, this class walks over all records, slowly while it finds no tombstone.
@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "cluster/members/peers.h"
-#include "cluster/record/bases.h"
+#include "cluster/record/floor_tracker.h"
 #include "cluster/repair/absences.h"
 #include "cluster/repair/horizons.h"
 #include "cluster/replica/replica.h"
@@ -114,10 +114,10 @@ class TombstoneCollector {
   std::string walked_after_;  // the last store key walked in next_walked_
   std::map<NodeId, std::map<Partition, OwnerWord>> told_;  // the last reports sent to each peer
   std::set<NodeId> untold_;                                // peers that are to be sent all reports
-  std::set<NodeId> unheard_;          // peers that have sent no report since their link came up
-  std::set<Partition> soon_;          // the partitions that TellSoon has named
-  std::map<Partition, Bases> bases_;  // the other owners' reports
-  std::vector<uint64_t> epochs_;      // by partition: the epoch of its reports in `bases_`
+  std::set<NodeId> unheard_;  // peers that have sent no report since their link came up
+  std::set<Partition> soon_;  // the partitions that TellSoon has named
+  std::map<Partition, FloorTracker> bases_;  // the other owners' reports
+  std::vector<uint64_t> epochs_;             // by partition: the epoch of its reports in `bases_`
   // Reports under a later epoch than this node knows. They are kept until this node learns of that
   // epoch, because their sender does not repeat them.
   std::map<Partition, std::map<NodeId, Ahead>> ahead_;

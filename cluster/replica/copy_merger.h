@@ -19,11 +19,11 @@
 #include "cluster/record/floor.h"
 #include "cluster/record/hlc.h"
 #include "cluster/record/owned_container.h"
-#include "cluster/replica/awaited_versions.h"
+#include "cluster/replica/actor_renewal.h"
 #include "cluster/replica/delta_applier.h"
 #include "cluster/replica/dots_to_adopt.h"
 #include "cluster/replica/foreign_records.h"
-#include "cluster/replica/incarnations.h"
+#include "cluster/replica/forwarded_set_watch.h"
 #include "cluster/replica/page_work.h"
 #include "cluster/replica/promises.h"
 
@@ -46,7 +46,7 @@ class MergeWatcher {
 class CopyMerger {
  public:
   // All arguments must outlive the merger.
-  CopyMerger(PageWork& page_work, PageStore& pages, Incarnations& incarnations,
+  CopyMerger(PageWork& page_work, PageStore& pages, ActorRenewal& incarnations,
              ForeignRecords& foreign, Promises& promises, HybridClock& clock)
       : records_(pages.records()),
         pages_(pages),
@@ -98,7 +98,7 @@ class CopyMerger {
   bool TakesNoCopy(const KeyRef& ref) const {
     return page_work_.IsHeld(ref) || records_.open_keys().Has(ref);
   }
-  AwaitedVersions& awaited_versions() { return awaited_versions_; }
+  ForwardedSetWatch& awaited_versions() { return awaited_versions_; }
 
   // --- Comparisons and rebuilds
 
@@ -129,7 +129,7 @@ class CopyMerger {
   // Ends the partition's rebuild. Call it when the other owners have sent all that they have. A
   // record that is still damaged then belongs to a key that they have deleted, and is erased.
   void MarkRebuilt(Partition partition);
-  LateWrites& late_writes() { return late_writes_; }
+  DotAdoptionGuard& late_writes() { return late_writes_; }
 
   void OnCommit();
 
@@ -159,13 +159,13 @@ class CopyMerger {
   RecordStore& records_;
   PageStore& pages_;
   PageWork& page_work_;
-  Incarnations& incarnations_;
+  ActorRenewal& incarnations_;
   ForeignRecords& foreign_;
   Promises& promises_;
   HybridClock& clock_;
   DeltaApplier deltas_;
-  AwaitedVersions awaited_versions_;
-  LateWrites late_writes_;
+  ForwardedSetWatch awaited_versions_;
+  DotAdoptionGuard late_writes_;
   std::vector<Partition> doubted_;
   bool refuses_values_ = false;
   MergeWatcher* watcher_ = nullptr;

@@ -12,7 +12,7 @@ void DotsToAdopt::KeepIfOf(ActorId actor) {
   if (dots() != nullptr && report_->word->actor != actor) report_->word.reset();
 }
 
-DotsToAdopt LateWrites::Watch(Partition partition, std::optional<OwnerWord> word) {
+DotsToAdopt DotAdoptionGuard::Watch(Partition partition, std::optional<OwnerWord> word) {
   if (!word) return {};
   DotsToAdopt reported;
   reported.report_ = std::make_unique<Report>();
@@ -22,8 +22,8 @@ DotsToAdopt LateWrites::Watch(Partition partition, std::optional<OwnerWord> word
   return reported;
 }
 
-void LateWrites::NoteWrites(Partition partition, std::span<const Dot> dots,
-                            const ReceivedDots& received) {
+void DotAdoptionGuard::NoteWrites(Partition partition, std::span<const Dot> dots,
+                                  const ReceivedDots& received) {
   for (auto [at, end] = watched_.equal_range(partition); at != end; ++at) {
     std::optional<OwnerWord>& word = at->word;
     const auto is_late = [&](Dot dot) { return !received.Has(dot) && word->received.Has(dot); };
@@ -31,8 +31,8 @@ void LateWrites::NoteWrites(Partition partition, std::span<const Dot> dots,
   }
 }
 
-void LateWrites::NoteMerge(Partition partition, const Container& theirs, const Container& here,
-                           const ReceivedDots& received) {
+void DotAdoptionGuard::NoteMerge(Partition partition, const Container& theirs,
+                                 const Container& here, const ReceivedDots& received) {
   if (!Watches(partition)) return;
   DotList news;
   const auto note = [&](Dot dot) {

@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "cluster/base/slot.h"
-#include "cluster/record/bases.h"
 #include "cluster/record/container.h"
+#include "cluster/record/floor_tracker.h"
 #include "cluster/record/received_dots.h"
 
 namespace cartwheel::cluster {
@@ -40,8 +40,8 @@ class DotsToAdopt {
   }
 
  private:
-  friend class LateWrites;
-  // A report leaves the set of LateWrites when it is destroyed.
+  friend class DotAdoptionGuard;
+  // A report leaves the set of DotAdoptionGuard when it is destroyed.
   struct Report : boost::intrusive::set_base_hook<
                       boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
     Partition partition = 0;
@@ -52,7 +52,7 @@ class DotsToAdopt {
 };
 
 // Drops each report that names a write which comes to this replica.
-class LateWrites {
+class DotAdoptionGuard {
  public:
   // Returns the report, which is watched for as long as it exists.
   DotsToAdopt Watch(Partition partition, std::optional<OwnerWord> word);

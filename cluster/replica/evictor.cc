@@ -307,7 +307,7 @@ Evictor::Left Evictor::LetGoOfPages(std::span<const Dot> dots, int64_t now_ms) {
   }
   DropRemovedAtPeer(root, nullptr, doomed);
   records_->Save(record_, now_ms);
-  pages_->Clear(large, Cleared(doomed), /*is_all=*/doomed.Includes(pages_->DotsAround(large)));
+  pages_->Clear(large, ClearedDots(doomed), /*is_all=*/doomed.Includes(pages_->DotsAround(large)));
   return left;
 }
 

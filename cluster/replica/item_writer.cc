@@ -362,7 +362,7 @@ std::vector<ItemPlace> ItemWriter::SavePage(LargeCollection& large, PageRange ra
 void ItemWriter::RemoveAll(LargeCollection& large) {
   const Partition partition = large.partition();
   if (records_->ownership().alone)
-    return pages_->Clear(large, Cleared(pages_->DotsAround(large)), /*is_all=*/true);
+    return pages_->Clear(large, ClearedDots(pages_->DotsAround(large)), /*is_all=*/true);
   const PageDirectory& directory = large.directory;
   const uint64_t with_items =
       large.eras.hides_any() ? directory.pages() : std::min(directory.items(), directory.pages());
@@ -377,7 +377,7 @@ void ItemWriter::RemoveAll(LargeCollection& large) {
   if (HasStrays(large, received) && !IsPlanted(Mutation::kClearsOnlyReceived))
     RemoveIf(large, [&received](Dot dot) { return !received.Has(dot); });
   large.SpareDrafts(received);
-  pages_->Clear(large, Cleared(std::move(received)), /*is_all=*/true);
+  pages_->Clear(large, ClearedDots(std::move(received)), /*is_all=*/true);
 }
 
 // As RemoveAll, for the items in a range. A trim stays in the root until a later one includes it,
@@ -391,9 +391,9 @@ void ItemWriter::Trim(LargeCollection& large, PageRange range) {
     ReceivedDots dots =
         is_alone ? pages_->DotsAround(large) : records_->vnodes().ReceivedWithTurn(partition);
     large.SpareDrafts(dots);
-    return Cleared::OfTrim(range, std::move(dots));
+    return ClearedDots::OfTrim(range, std::move(dots));
   };
-  Cleared all = large.cleared;
+  ClearedDots all = large.cleared;
   all.Join(of_present_dots());
   const bool knows_dots =
       is_alone || (records_->ownership().Owns(partition) &&

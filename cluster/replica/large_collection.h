@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/base/node_id.h"
-#include "cluster/record/cleared.h"
+#include "cluster/record/cleared_dots.h"
 #include "cluster/record/eras.h"
 #include "cluster/record/order_index.h"
 #include "cluster/record/pending_index.h"
@@ -40,7 +40,7 @@ struct LargeCollection {
   uint64_t stamp = 0;  // the serial number of the collection's last change
   // The next five members are copies of what the root's record says (see Paging and eras.h).
   Type type = Type::kString;
-  Cleared cleared;
+  ClearedDots cleared;
   Context drafts;
   Eras eras;
   Context strays;

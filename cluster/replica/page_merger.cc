@@ -66,7 +66,7 @@ void PageMerger::Split(PageStore& pages, StoredRecord& record, bool cuts) {
 
 std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& record,
                                                              const Container& theirs,
-                                                             LateWrites& late_writes,
+                                                             DotAdoptionGuard& late_writes,
                                                              int64_t now_ms) {
   late_writes_ = &late_writes;
   now_ms_ = now_ms;
@@ -79,20 +79,21 @@ std::expected<PageMerger::Merged, Refusal> PageMerger::Merge(StoredRecord& recor
 
   Container root = AsPaged(theirs);
   const std::vector<Page> pages = std::move(root.paging->pages);
-  Cleared cleared = DecodeCleared(root.paging->cleared);
+  ClearedDots cleared = DecodeCleared(root.paging->cleared);
   const Context drafts = DecodeDrafts(root.paging->cleared);
   root.paging.emplace();
   // A deleted key that is written again keeps its cleared dots only at the owners that have not
   // forgotten its tombstone yet. No owner misses a write then, so nothing else starts a comparison.
   const bool one_has_forgotten =
-      root.context.empty() ? was_absent && cleared == Cleared()
+      root.context.empty() ? was_absent && cleared == ClearedDots()
                            : record.container.IsDeleted() && !cleared.Includes(large_->cleared);
   MergeRoot(record, std::move(root));
   merged_.may_differ |= one_has_forgotten && rule_ == Rule::kCopy;
   pages_.AddDrafts(*large_, drafts);
   // This replica had no record of the key, so all items that it has ever received for the key were
   // removed. Clearing all received dots records that.
-  if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves) cleared.Join(Cleared(received()));
+  if (was_absent && merged_.was_lost && rule_ == Rule::kRemoves)
+    cleared.Join(ClearedDots(received()));
   if (!large_->cleared.Includes(cleared)) {
     merged_.changed = true;
     pages_.Clear(*large_, cleared, /*is_all=*/false);

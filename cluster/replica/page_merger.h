@@ -46,7 +46,7 @@ class PageMerger {
   // Merges `theirs` into `record`, which is the key's record, loaded to be changed. If the result
   // is a refusal, some pages may have been merged all the same. `late_writes` is told what comes.
   std::expected<Merged, Refusal> Merge(StoredRecord& record, const Container& theirs,
-                                       LateWrites& late_writes, int64_t now_ms);
+                                       DotAdoptionGuard& late_writes, int64_t now_ms);
   // Turns the key's record into a root and pages. If `cuts` is true, the pages are also split so
   // that they fit the page size. Only a coordinator passes true.
   static void Split(PageStore& pages, StoredRecord& record, bool cuts);
@@ -78,7 +78,7 @@ class PageMerger {
   bool is_own_ = false;
   bool cuts_ = false;
   int64_t now_ms_ = 0;
-  LateWrites* late_writes_ = nullptr;  // nullptr in Split
+  DotAdoptionGuard* late_writes_ = nullptr;  // nullptr in Split
   LargeCollection* large_ = nullptr;
   Context strays_;
   size_t parts_with_news_ = 0;  // of the page that is being merged

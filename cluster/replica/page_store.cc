@@ -180,7 +180,7 @@ LargeCollection* PageStore::FollowRoot(const StoredRecord& record) {
     return nullptr;
   }
   LargeCollection& large = Open(record);
-  Cleared cleared = DecodeCleared(paging->cleared);
+  ClearedDots cleared = DecodeCleared(paging->cleared);
   if (large.cleared != cleared) DropSurveys(large);
   large.cleared = std::move(cleared);
   large.drafts = DecodeDrafts(paging->cleared);
@@ -500,13 +500,13 @@ ReceivedDots PageStore::DotsAround(const LargeCollection& large) {
   return dots;
 }
 
-void PageStore::Clear(LargeCollection& large, const Cleared& dots, bool is_all) {
+void PageStore::Clear(LargeCollection& large, const ClearedDots& dots, bool is_all) {
   if (is_all) large.type = Type::kString;
   BeginClearing(large, dots);
   Sweep(large.store_key);
 }
 
-void PageStore::BeginClearing(LargeCollection& large, const Cleared& dots) {
+void PageStore::BeginClearing(LargeCollection& large, const ClearedDots& dots) {
   std::vector<PageRange> ranges = large.cleared.RangesWithNews(dots);
   if (ranges.empty()) ranges.emplace_back();
   large.cleared.Join(dots);
@@ -605,7 +605,7 @@ void PageStore::AddDrafts(LargeCollection& large, const Context& drafts) {
 void PageStore::EndDraft(LargeCollection& large, const Context::Interval& draft) {
   ReceivedDots first;
   first.Add({draft.actor, draft.first});
-  Clear(large, Cleared(std::move(first)), /*is_all=*/false);
+  Clear(large, ClearedDots(std::move(first)), /*is_all=*/false);
 }
 
 // Only the actor that wrote a draft can finish it. So another node drops the draft only when that
@@ -624,7 +624,7 @@ void PageStore::DropAbandonedDrafts(LargeCollection& large) {
   // A new dot in the root makes the other owners notice that they lack a write, and compare.
   NoteDeletion(root_.container, records_.vnodes().Mint(large.partition()));
   records_.Save(root_, 0);
-  Clear(large, Cleared(std::move(abandoned)), /*is_all=*/false);
+  Clear(large, ClearedDots(std::move(abandoned)), /*is_all=*/false);
 }
 
 void PageStore::ForgetDrafted(const std::string& store_key) {

@@ -28,7 +28,7 @@
 #include <vector>
 
 #include "cluster/replica/hints.h"
-#include "cluster/replica/open_collections.h"
+#include "cluster/replica/large_collection_cache.h"
 #include "cluster/replica/record_store.h"
 
 namespace cartwheel::cluster {
@@ -144,9 +144,9 @@ class PageStore {
 
   // Adds `dots` to the root's cleared dots, begins a sweep that removes their items, and runs its
   // first slice. `is_all` says that the cleared dots cover all items here, so the key shows none.
-  void Clear(LargeCollection& large, const Cleared& dots, bool is_all);
+  void Clear(LargeCollection& large, const ClearedDots& dots, bool is_all);
   // As Clear, but the sweep runs no slice yet. So the collection stays, even if no item does.
-  void BeginClearing(LargeCollection& large, const Cleared& dots);
+  void BeginClearing(LargeCollection& large, const ClearedDots& dots);
   // Returns dots that cover all items of the collection at this replica, except those of drafts.
   // They may also cover writes that have not arrived yet.
   ReceivedDots DotsAround(const LargeCollection& large);
@@ -178,7 +178,7 @@ class PageStore {
 
   void Stage();
   void OnCommit(bool committed);
-  OpenCollections& open() { return open_; }
+  LargeCollectionCache& open() { return open_; }
   RecordStore& records() { return records_; }
   Hints& hints() { return hints_; }
   // Returns a cursor that says that all changes of pages up to now have been seen.
@@ -205,7 +205,7 @@ class PageStore {
 
   RecordStore& records_;
   Hints& hints_;
-  OpenCollections open_;
+  LargeCollectionCache open_;
   // The sweeps under way: for the store key of each root, the ranges that are left to sweep.
   std::map<std::string, std::vector<PageRange>, std::less<>> sweeps_;
   std::set<std::string> drafted_;

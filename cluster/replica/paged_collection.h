@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "cluster/record/changed_order.h"
 #include "cluster/record/changing_collection.h"
+#include "cluster/record/order_index_overlay.h"
 #include "cluster/replica/page_work.h"
 
 namespace cartwheel::cluster {
@@ -113,7 +113,7 @@ class PagedCollection final : public ChangingCollection {
   // The page that was loaded last, unless that page has moved to `changed_` or `decoded_`.
   std::unique_ptr<OpenPage> last_;
   std::vector<PageRange> trimmed_;  // as in ElementsChange
-  ChangedOrder order_;
+  OrderIndexOverlay order_;
   std::vector<ItemSiblings> siblings_;
   std::forward_list<std::string> kept_;
 };

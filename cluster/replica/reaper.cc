@@ -46,7 +46,7 @@ bool Reaper::Take(int64_t now_ms) {
     LargeCollection* const large =
         record_.container.paging ? pages_->Find(record_.store_key) : nullptr;
     if (large != nullptr)
-      pages_->Clear(*large, Cleared(pages_->DotsAround(*large)), /*is_all=*/true);
+      pages_->Clear(*large, ClearedDots(pages_->DotsAround(*large)), /*is_all=*/true);
     return true;
   }
   if (record_.container.HoldsCollection() || MayBeCounted(record_.container)) {

@@ -52,7 +52,7 @@ Replica::Replica(storage::Engine& engine, const std::optional<DatabaseCounts>& c
       pages_(std::make_unique<PageStore>(*records_, *hints_, options.actor_seed << 1 | 1)),
       page_work_(std::make_unique<PageWork>(*pages_)),
       clock_(std::make_unique<HybridClock>()),
-      incarnations_(std::make_unique<Incarnations>(*pages_, *promises_, options.start,
+      incarnations_(std::make_unique<ActorRenewal>(*pages_, *promises_, options.start,
                                                    options.always_durable)),
       foreign_(std::make_unique<ForeignRecords>(*pages_, *hints_)),
       merger_(std::make_unique<CopyMerger>(*page_work_, *pages_, *incarnations_, *foreign_,

@@ -25,6 +25,7 @@
 #include "cluster/record/hlc.h"
 #include "cluster/record/siblings.h"
 #include "cluster/record/value.h"
+#include "cluster/replica/actor_renewal.h"
 #include "cluster/replica/copy_merger.h"
 #include "cluster/replica/counts.h"
 #include "cluster/replica/effect.h"
@@ -32,7 +33,6 @@
 #include "cluster/replica/field_reaper.h"
 #include "cluster/replica/foreign_records.h"
 #include "cluster/replica/hints.h"
-#include "cluster/replica/incarnations.h"
 #include "cluster/replica/item_writer.h"
 #include "cluster/replica/loaded.h"
 #include "cluster/replica/ownership.h"
@@ -75,7 +75,7 @@ class Replica {
     // The partitions that this node owned when it last stopped. A node with peers must pass them
     // here, and not set them only later: a node without peers is complete at once, but the empty
     // store of a member may have lost everything, and has to rebuild. If the store has recorded a
-    // different ownership, this one is applied as by Incarnations::SetOwnership, because the
+    // different ownership, this one is applied as by ActorRenewal::SetOwnership, because the
     // process may have ended after the topology changed and before that call.
     Ownership ownership{};
   };
@@ -100,7 +100,7 @@ class Replica {
   PageWork& page_work() const { return *page_work_; }
   Hints& hints() const { return *hints_; }
   Promises& promises() const { return *promises_; }
-  Incarnations& incarnations() const { return *incarnations_; }
+  ActorRenewal& incarnations() const { return *incarnations_; }
   ForeignRecords& foreign() const { return *foreign_; }
   CopyMerger& merger() const { return *merger_; }
   TombstoneSweeper sweeper() const { return {*pages_, *page_work_}; }
@@ -251,7 +251,7 @@ class Replica {
   std::unique_ptr<PageStore> pages_;
   std::unique_ptr<PageWork> page_work_;
   std::unique_ptr<HybridClock> clock_;
-  std::unique_ptr<Incarnations> incarnations_;
+  std::unique_ptr<ActorRenewal> incarnations_;
   std::unique_ptr<ForeignRecords> foreign_;
   std::unique_ptr<CopyMerger> merger_;
   std::unique_ptr<Prefetcher> prefetcher_;

@@ -1,6 +1,6 @@
 // The topology is what the members of a cluster agree on: which nodes are members, where they
-// listen for each other, and which of them own which partition. The register (register.h) holds one
-// encoded topology for each epoch:
+// listen for each other, and which of them own which partition. The register (paxos_register.h)
+// holds one encoded topology for each epoch:
 //
 //   u8  format: 3, or 4 if keys are placed by MD5; plus 2 while another N is planned; plus 4 if
 //       there are regions; plus 8 if there are tag rules, or some are planned

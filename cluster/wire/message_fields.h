@@ -33,9 +33,9 @@
 #include "cluster/base/levels.h"
 #include "cluster/base/node_id.h"
 #include "cluster/base/refusal.h"
-#include "cluster/record/bases.h"
 #include "cluster/record/container_codec.h"
 #include "cluster/record/delta.h"
+#include "cluster/record/floor_tracker.h"
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/own_writes.h"
 

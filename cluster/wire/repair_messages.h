@@ -10,9 +10,9 @@
 
 #include "cluster/base/refusal.h"
 #include "cluster/base/slot.h"
-#include "cluster/record/bases.h"
 #include "cluster/record/container.h"
 #include "cluster/record/dot_list.h"
+#include "cluster/record/floor_tracker.h"
 #include "cluster/record/merkle_tree.h"
 #include "cluster/record/received_dots.h"
 #include "cluster/record/value.h"
@@ -20,7 +20,8 @@
 
 namespace cartwheel::cluster {
 
-// Reports which writes the sender has received, for partitions that both nodes own (bases.h).
+// Reports which writes the sender has received, for partitions that both nodes own
+// (floor_tracker.h).
 struct TellReceived {
   struct OfPartition {
     Partition partition = 0;
@@ -85,7 +86,7 @@ struct Fetched {
   RequestId id{};
   Refusal refusal = Refusal::kNone;
   bool last = false;        // true if no more records follow the ones in `items`
-  OwnerWord word{};         // which writes the sender's replica has received (bases.h)
+  OwnerWord word{};         // which writes the sender's replica has received (floor_tracker.h)
   std::string_view next{};  // the value for `after` in the next Fetch
   std::vector<Item> items{};
 

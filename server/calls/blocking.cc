@@ -14,16 +14,17 @@ bool Blocking::Work(cluster::Time now) {
   if (std::exchange(was_in_cluster_, is_in_cluster) && !is_in_cluster) waits_.LookAgain(now);
   while (const auto key = changed_keys_.Take()) WakeFor({key->first, key->second}, now);
   auto outputs = waits_.TakeOutputs();
-  for (KeyWaits::Output& output : outputs) std::visit([&](auto& each) { Do(each, now); }, output);
+  for (BlockedClientTable::Output& output : outputs)
+    std::visit([&](auto& each) { Do(each, now); }, output);
   return !outputs.empty();
 }
 
-void Blocking::Do(KeyWaits::Try& output, cluster::Time now) {
+void Blocking::Do(BlockedClientTable::Try& output, cluster::Time now) {
   const std::vector<std::string_view> args(output.args.begin(), output.args.end());
   router_.BeginLater(ForWait{output.wait}, *output.command, args, output.options, now);
 }
 
-void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {
+void Blocking::Do(BlockedClientTable::Tell& output, cluster::Time now) {
   const cluster::AwaitKey message{.wait = output.wait,
                                   .ref = {output.database, output.key},
                                   .since_ms = static_cast<uint64_t>(output.since_ms),
@@ -36,7 +37,7 @@ void Blocking::Do(KeyWaits::Tell& output, cluster::Time now) {
   node_.peers().SendAnyway(coordinator, message);
 }
 
-void Blocking::Do(KeyWaits::Ended& output, cluster::Time /*now*/) {
+void Blocking::Do(BlockedClientTable::Ended& output, cluster::Time /*now*/) {
   results_.push_back({output.place, std::move(output.reply)});
 }
 

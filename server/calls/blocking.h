@@ -1,12 +1,12 @@
 // Runs blocking commands, such as BLPOP, in a cluster. This class connects the clients that wait at
-// this node (key_waits.h) with the queues of waiting clients that the coordinators of their keys
-// keep (awaited_keys.h). Such a coordinator may be this node itself.
+// this node (blocked_client_table.h) with the queues of waiting clients that the coordinators of
+// their keys keep (awaited_keys.h). Such a coordinator may be this node itself.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 
-#include "server/calls/key_waits.h"
+#include "server/calls/blocked_client_table.h"
 #include "server/calls/router.h"
 #include "server/client/clients.h"
 
@@ -25,9 +25,9 @@ class Blocking {
         router_(router),
         results_(results) {}
 
-  KeyWaits& waits() { return waits_; }
-  // Wakes the clients that wait for changed keys, and carries out the outputs of KeyWaits. Returns
-  // false if KeyWaits had no output.
+  BlockedClientTable& waits() { return waits_; }
+  // Wakes the clients that wait for changed keys, and carries out the outputs of
+  // BlockedClientTable. Returns false if BlockedClientTable had no output.
   bool Work(cluster::Time now);
 
   void OnMessage(cluster::NodeId from, const cluster::Message& message, cluster::Time now);
@@ -38,9 +38,9 @@ class Blocking {
   }
 
  private:
-  void Do(KeyWaits::Try& output, cluster::Time now);
-  void Do(KeyWaits::Tell& output, cluster::Time now);
-  void Do(KeyWaits::Ended& output, cluster::Time now);
+  void Do(BlockedClientTable::Try& output, cluster::Time now);
+  void Do(BlockedClientTable::Tell& output, cluster::Time now);
+  void Do(BlockedClientTable::Ended& output, cluster::Time now);
   void WakeFor(const cluster::KeyRef& ref, cluster::Time now);
 
   const ClusterOptions& cluster_;
@@ -50,7 +50,7 @@ class Blocking {
   AwaitedKeys& awaited_keys_;
   Router& router_;
   CallResults& results_;
-  KeyWaits waits_;
+  BlockedClientTable waits_;
   bool was_in_cluster_ = false;
 };
 

@@ -13,7 +13,7 @@ enum class CallStage : uint8_t {
   kNew,
   kParked,       // waits for work on a large collection, or behind another read of it
   kStart,        // chooses whether to ask for a term, to read first, or to run at once
-  kAwaitsQuiet,  // waits until no key is open (quiet_queue.h)
+  kAwaitsQuiet,  // waits until no key is open (open_key_waiters.h)
   kAwaitsBlock,  // waits for a spanning block that has one of its keys (holds.h)
   kAwaitsLease,  // a read waits one round trip for this owner's lease
   kAskForTerm,

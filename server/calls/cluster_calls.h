@@ -11,20 +11,20 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/base/slack.h"
+#include "cluster/base/buffer_shrink_policy.h"
 #include "cluster/replica/replica.h"
 #include "server/calls/blocking.h"
 #include "server/calls/calls.h"
-#include "server/calls/client_calls.h"
-#include "server/calls/copy_checks.h"
+#include "server/calls/client_call_dispatcher.h"
 #include "server/calls/expiries.h"
 #include "server/calls/fan_out.h"
-#include "server/calls/forwarded_calls.h"
+#include "server/calls/forwarded_call_service.h"
 #include "server/calls/keyspace_calls.h"
 #include "server/calls/paused_keys.h"
 #include "server/calls/pipelines.h"
 #include "server/calls/reply_delivery.h"
 #include "server/calls/validated_reads.h"
+#include "server/calls/wait_and_verify_calls.h"
 #include "server/calls/watch_calls.h"
 #include "server/client/clients.h"
 #include "server/client/telemetry.h"
@@ -69,7 +69,7 @@ class ClusterCalls final : public Calls {
     expiries_.Delete(expired, driver_.TimeOf(now));
   }
 
-  ClientCalls& of_clients() { return of_clients_; }
+  ClientCallDispatcher& of_clients() { return of_clients_; }
   KeyspaceCalls& keyspace() { return keyspace_; }
   // Runs CLUSTER VERIFY.
   void Verify(Session& session, bool with_keys, Now now);
@@ -127,12 +127,12 @@ class ClusterCalls final : public Calls {
   void Committed(bool committed, Now now) override;
 
   const cluster::Routing& routing() const { return driver_.node().routing(); }
-  const cluster::Ways& ways() const { return driver_.node().ways(); }
+  const cluster::WaysToMajority& ways() const { return driver_.node().ways(); }
   Coordinator& coordinator() { return coordinator_; }
   const Router::Hops& hops() const { return router_.hops(); }
   uint64_t batches() const { return pipelines_.batches(); }
   uint64_t failed_validations() const { return validated_.failures(); }
-  KeyWaits::Counts CountWaits() { return blocking_.waits().Count(); }
+  BlockedClientTable::Counts CountWaits() { return blocking_.waits().Count(); }
   size_t under_way() const { return coordinator_.calls_under_way() + router_.forwarder().size(); }
   // Whether no peer and no client waits for a command that this node has begun.
   bool HasDrained() const;
@@ -156,7 +156,7 @@ class ClusterCalls final : public Calls {
   CallResults step_results_;
   Coordinator coordinator_;
   Router router_;
-  ForwardedCalls forwarded_{driver_, router_, coordinator_, results_};
+  ForwardedCallService forwarded_{driver_, router_, coordinator_, results_};
   FanOut fan_out_;
   WatchCalls watches_{clients_, router_, fan_out_, results_};
   PausedKeys paused_{member_.tagging(), clients_};
@@ -165,14 +165,14 @@ class ClusterCalls final : public Calls {
   Pipelines pipelines_{driver_.node(), clients_, router_, results_};
   Expiries expiries_{member_, replica_, router_};
   Blocking blocking_{driver_, replica_, clients_, router_, results_};
-  ClientCalls of_clients_{{member_, clients_, router_, pipelines_, blocking_.waits(),
-                           coordinator_.unreleased_reads(), results_}};
+  ClientCallDispatcher of_clients_{{member_, clients_, router_, pipelines_, blocking_.waits(),
+                                    coordinator_.unreleased_reads(), results_}};
   KeyspaceCalls keyspace_;
-  CopyChecks checks_{driver_.node(), results_};
+  WaitAndVerifyCalls checks_{driver_.node(), results_};
   StoredArgs stored_{member_.tagging()};
   size_t results_of_turn_ = 0;
-  cluster::Slack slack_;   // says when to shrink the buffers of results_ and delivered_
-  CallResults delivered_;  // scratch, reused
+  cluster::BufferShrinkPolicy slack_;  // says when to shrink the buffers of results_ and delivered_
+  CallResults delivered_;              // scratch, reused
 };
 
 }  // namespace cartwheel::server

@@ -99,7 +99,7 @@ struct CallProgress {
   bool has_changed_keys = false;
   bool has_fenced_first_attempt = false;  // see second_attempt.h
   // Whether the call has already waited once for another read of its key
-  // (KeyQueue::IsBehindCatchUp).
+  // (PageWorkWaiters::IsBehindCatchUp).
   bool has_followed_read = false;
   int rounds = 0;  // how often an atomic block has asked for more keys
 };

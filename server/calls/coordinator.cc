@@ -294,7 +294,7 @@ bool Coordinator::Resume(cluster::Time now) {
   if (!after_leases.empty()) return true;
   const std::vector<CallId> after_copies = reads_.TakeAfterCopies(now);
   for (const CallId id : after_copies) Advance(calls_.at(id), CallStage::kRead, now);
-  const std::vector<QuietQueue::Waiting> after_quiet = quiet_.TakeDue(now);
+  const std::vector<OpenKeyWaiters::Waiting> after_quiet = quiet_.TakeDue(now);
   for (const auto& [id, next] : after_quiet) {
     CoordinatedCall& call = calls_.at(id);
     if (call.under_term) call.under_term->until_us = terms_.EndOfWait(call, now);

@@ -28,7 +28,7 @@
 #include "server/calls/freshness.h"
 #include "server/calls/holds.h"
 #include "server/calls/joined_reads.h"
-#include "server/calls/key_queue.h"
+#include "server/calls/page_work_waiters.h"
 #include "server/calls/pending_writes.h"
 #include "server/calls/read_phase.h"
 #include "server/calls/term_phase.h"
@@ -195,8 +195,8 @@ class Coordinator {
   DirtyQuorumReads dirty_{node_, store_.vnodes(), results_};
   UnreleasedReads unreleased_{node_, config_, results_};
   Freshness freshness_{node_, store_};
-  KeyQueue queue_{node_, store_, calls_};
-  QuietQueue quiet_{node_};
+  PageWorkWaiters queue_{node_, store_, calls_};
+  OpenKeyWaiters quiet_{node_};
   WindowWaits windows_{node_, config_};
   Holds holds_{node_.ring(), store_.block_records(), config_, counts_};
   TermPhase terms_{node_, store_, config_, {calls_, freshness_, queue_, quiet_, counts_}};

@@ -5,7 +5,7 @@
 #include <boost/container/flat_set.hpp>
 
 #include "cluster/members/work_notice.h"
-#include "server/calls/begun_calls.h"
+#include "server/calls/duplicate_call_filter.h"
 #include "server/peers/cluster_errors.h"
 #include "server/table/command.h"
 #include "storage/check.h"
@@ -34,7 +34,7 @@ Forwarder::Forwarder(cluster::Node& node, cluster::Replica& store,
       store_(store),
       clock_(clock),
       cluster_(cluster),
-      next_sequence_(BegunCalls::FirstSequence(cluster.boot_nonce)) {}
+      next_sequence_(DuplicateCallFilter::FirstSequence(cluster.boot_nonce)) {}
 
 // ---- sending
 

@@ -50,8 +50,8 @@ class Forwarder {
     }
   };
   // A call that its coordinator has refused, or is not going to answer. If the call is a plain SET
-  // with `options.stamp`, it is still listed in AwaitedVersions (awaited_versions.h). The caller of
-  // TakeLost has to remove it from there.
+  // with `options.stamp`, it is still listed in ForwardedSetWatch (forwarded_set_watch.h). The
+  // caller of TakeLost has to remove it from there.
   struct Lost {
     Call call;
     Reply reply;  // the error for the client, unless the call goes again

@@ -1,6 +1,6 @@
 // Says whether this node's replica is up to date enough that a command need not read other
 // replicas. A local read needs the lease for that. A command under a term needs no lease, and so no
-// clock: it needs a holder that is current (catch_up.h).
+// clock: it needs a holder that is current (coordinator_catch_up.h).
 #pragma once
 
 #include <cstddef>

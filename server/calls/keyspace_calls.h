@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "server/calls/calls.h"
-#include "server/calls/client_calls.h"
+#include "server/calls/client_call_dispatcher.h"
 #include "server/calls/fan_out.h"
 #include "server/client/clients.h"
 #include "server/peers/member.h"
@@ -21,7 +21,7 @@ class KeyspaceCalls {
     cluster::Replica& replica;
     Clients& clients;
     FanOut& fan_out;
-    ClientCalls& of_clients;
+    ClientCallDispatcher& of_clients;
     const Calls& calls;
   };
   // The parts must outlive this object. `seed` seeds the random choices of RANDOMKEY.
@@ -53,7 +53,7 @@ class KeyspaceCalls {
   cluster::Replica& replica_;
   Clients& clients_;
   FanOut& fan_out_;
-  ClientCalls& of_clients_;
+  ClientCallDispatcher& of_clients_;
   const Calls& calls_;
   uint64_t random_state_;
 };

@@ -17,7 +17,7 @@
 
 namespace cartwheel::server {
 
-// The origin of a call that another node has forwarded for its client (forwarded_calls.h).
+// The origin of a call that another node has forwarded for its client (forwarded_call_service.h).
 struct ForPeer {
   cluster::NodeId gateway;
   uint64_t sequence;
@@ -39,7 +39,7 @@ struct ForWalk {
 struct ForDecision {
   uint64_t decision;
 };
-// The origin of one attempt to run the command of a blocked client (key_waits.h).
+// The origin of one attempt to run the command of a blocked client (blocked_client_table.h).
 struct ForWait {
   uint64_t wait;
 };

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/base/open_entries.h"
+#include "cluster/base/in_flight_table.h"
 #include "cluster/coordinator/node.h"
 #include "server/calls/call_options.h"
 #include "server/calls/origin.h"
@@ -78,7 +78,7 @@ class PendingWrites {
 
  private:
   const cluster::Ring& ring_;
-  cluster::OpenEntries<Call> calls_;
+  cluster::InFlightTable<Call> calls_;
 };
 
 // Notes that a call's client has seen the writes `seen` of the key. For a client of this node the

@@ -13,9 +13,9 @@
 #include "resp/reply_writer.h"
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
-#include "server/calls/given_up_copies.h"
 #include "server/calls/holds.h"
-#include "server/calls/key_queue.h"
+#include "server/calls/page_work_waiters.h"
+#include "server/calls/region_copy_timeouts.h"
 #include "server/calls/term_phase.h"
 #include "server/config/config.h"
 #include "server/execute/executor.h"
@@ -35,8 +35,8 @@ class ReadPhase {
     const CallTable& calls;
     Freshness& freshness;
     DirtyQuorumReads& dirty;
-    KeyQueue& queue;
-    QuietQueue& quiet;
+    PageWorkWaiters& queue;
+    OpenKeyWaiters& quiet;
     Holds& holds;
     TermPhase& terms;
     CallCounts& counts;
@@ -116,7 +116,7 @@ class ReadPhase {
   std::vector<CallId> awaiting_leases_;
   int64_t look_at_leases_us_ = INT64_MAX;
   std::vector<CallId> awaiting_copies_;
-  GivenUpCopies given_up_;
+  RegionCopyTimeouts given_up_;
   // How many copies the node had applied when TakeAfterCopies last looked.
   uint64_t copies_applied_ = 0;
   cluster::Loaded loaded_;                        // scratch, reused

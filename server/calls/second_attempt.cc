@@ -60,7 +60,7 @@ std::optional<cluster::Hlc> StampOfFirstAttempt(const Command& command, Args arg
 
 CallStage JudgeSecondAttempt(CoordinatedCall& call, cluster::Replica& store) {
   const cluster::KeyRef& ref = call.request.keys[0];
-  cluster::AwaitedVersions& awaited = store.merger().awaited_versions();
+  cluster::ForwardedSetWatch& awaited = store.merger().awaited_versions();
   const auto [dot, may_be_hidden] = awaited.FateOf(ref, call.options.stamp);
   if (dot && store.vnodes().HasReceived(call.PartitionOf(0), *dot) &&
       !IsPlanted(Mutation::kKeepsFirstAttempt)) {

@@ -109,7 +109,7 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   if (!node_.in_cluster()) return call.Fail(kTakenOut);
   const bool pauses = call.refused_us != 0 && now.monotonic_us < call.refused_us + kAskAgainAfterUs;
   if (pauses || (!waiting_.empty() && !asks_again_)) return Wait(call, now);
-  const cluster::Ways& ways = node_.ways(now);
+  const cluster::WaysToMajority& ways = node_.ways(now);
   const cluster::Way way = ways.To(first, now.monotonic_us);
   if (!way.exists || (way.lacks_room && !is_decision)) return WithoutMajority(call, way, now);
   if (!is_decision && IsPausedBlockInTheWay(call)) {
@@ -120,8 +120,8 @@ CallStage TermPhase::AskForTerm(CoordinatedCall& call, cluster::Time now) {
   if (wait.term != cluster::kNoTerm) return CallStage::kHasTerm;
   const cluster::NodeId coordinator = node_.routing().CoordinatorOf(call.request.keys[0]);
   const cluster::NodeId next = way.via == cluster::kNoNode ? coordinator : way.via;
-  // The gateways of release 0.4 choose the node that takes over. After a detour (ways.h), the owner
-  // that hears both candidates has chosen this one.
+  // The gateways of release 0.4 choose the node that takes over. After a detour
+  // (ways_to_majority.h), the owner that hears both candidates has chosen this one.
   const bool takes_over = !node_.peers().version().AllSpeak(cluster::kExactProtocol) ||
                           next == node_.self() ||
                           (coordinator == node_.self() && call.options.is_relayed &&

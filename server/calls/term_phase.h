@@ -12,8 +12,8 @@
 #include "cluster/replica/replica.h"
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
-#include "server/calls/key_queue.h"
-#include "server/calls/quiet_queue.h"
+#include "server/calls/open_key_waiters.h"
+#include "server/calls/page_work_waiters.h"
 #include "server/config/config.h"
 #include "server/peers/cluster_errors.h"
 
@@ -24,8 +24,8 @@ class TermPhase {
   struct Parts {
     const CallTable& calls;
     Freshness& freshness;
-    KeyQueue& queue;
-    QuietQueue& quiet;
+    PageWorkWaiters& queue;
+    OpenKeyWaiters& quiet;
     CallCounts& counts;
   };
 

@@ -14,7 +14,7 @@
 #include "server/calls/coordinated_call.h"
 #include "server/calls/freshness.h"
 #include "server/calls/holds.h"
-#include "server/calls/key_queue.h"
+#include "server/calls/page_work_waiters.h"
 #include "server/calls/pending_writes.h"
 #include "server/calls/term_phase.h"
 #include "server/config/config.h"
@@ -27,8 +27,8 @@ class WritePhase {
  public:
   struct Parts {
     Freshness& freshness;
-    KeyQueue& queue;
-    QuietQueue& quiet;
+    PageWorkWaiters& queue;
+    OpenKeyWaiters& quiet;
     Holds& holds;
     TermPhase& terms;
     PendingWrites& pending;

@@ -5,7 +5,7 @@
 // As many clients are awake as a key has items, those that have waited longest first. A client that
 // is awake takes something, or its gateway says that it waits on or has gone. A client that is
 // silent is forgotten, so that it stands in no other client's way. If it still waits, its gateway
-// says so again (key_waits.h), and it has its old place.
+// says so again (blocked_client_table.h), and it has its old place.
 #pragma once
 
 #include <algorithm>

@@ -99,11 +99,11 @@ void AddClients(InfoContext& info) {
     if (wait != nullptr && wait->until_us != INT64_MAX) ++with_timeout;
   }
   const AwaitedKeys& awaited = info.parts.clients.awaited_keys();
-  const KeyWaits::Counts waits =
+  const BlockedClientTable::Counts waits =
       info.parts.cluster_calls != nullptr
           ? info.parts.cluster_calls->CountWaits()
-          : KeyWaits::Counts{.keys = awaited.key_count(),
-                             .keys_of_group_readers = awaited.CountKeysOfGroupReaders()};
+          : BlockedClientTable::Counts{.keys = awaited.key_count(),
+                                       .keys_of_group_readers = awaited.CountKeysOfGroupReaders()};
   InfoText& text = info.text;
   text.Section("Clients");
   text.Add("connected_clients", info.parts.clients.all().size());

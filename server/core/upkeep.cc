@@ -61,7 +61,7 @@ void Upkeep::WatchWritesWait(Now now) {
 // are in use.
 void Upkeep::ShareMemory(Now now) {
   storage::Settings settings = StorageSettings(config_);
-  cluster::OpenCollections& open = replica_.pages().open();
+  cluster::LargeCollectionCache& open = replica_.pages().open();
   const uint64_t all = settings.memory_bytes;
   open.Trim(all == 0 ? SIZE_MAX : all / 2, now.monotonic_us / 1000);
   shares_memory_ = space_.index_bytes() != 0;

@@ -13,7 +13,7 @@
 
 #include "cluster/base/node_id.h"
 #include "cluster/base/service_health.h"
-#include "cluster/members/twin.h"
+#include "cluster/members/duplicate_node_detector.h"
 #include "cluster/replica/replica.h"
 #include "cluster/wire/message.h"
 #include "server/client/clients.h"
@@ -156,7 +156,7 @@ class Member {
   std::map<cluster::NodeId, int64_t> links_;
   std::map<cluster::NodeId, ClientAddress> client_addresses_;  // as the peers have told them
   SilenceWatch silence_watch_;
-  cluster::Twin twin_;
+  cluster::DuplicateNodeDetector twin_;
   std::string twin_at_;  // the client address of a duplicate process with this id, if known
   int64_t awaits_peers_until_us_ = INT64_MAX;
 };

@@ -16,7 +16,7 @@ namespace cartwheel::server {
 namespace {
 
 using cluster::Membership;
-using cluster::Roster;
+using cluster::MemberStateTable;
 
 // Over a link, whose ends know each other.
 constexpr std::array<uint8_t, 32> kBetweenMembers{};
@@ -194,7 +194,7 @@ void MembershipDriver::Stage(Now now) {
   store_.SyncNextCommit();
 }
 
-cluster::Roster::Report MembershipDriver::ReportOf(Now now) {
+cluster::MemberStateTable::Report MembershipDriver::ReportOf(Now now) {
   cluster::Node& node = node_.node();
   const auto is_self_that_left = [&](const cluster::TopologyMember& member) {
     return member.node == node.self() && cluster::HasLeft(*membership_.topology(), member);
@@ -203,11 +203,11 @@ cluster::Roster::Report MembershipDriver::ReportOf(Now now) {
                           std::ranges::any_of(membership_.topology()->members, is_self_that_left);
   node_.availability().SetLeaving(is_leaving);
   const bool owes_replies = is_leaving && !node_.availability().Awaited().empty();
-  Roster::Report report{.drained = node.repair().cleanup().IsDrained() && !owes_replies,
-                        .keys = 0,
-                        .bytes = 0,
-                        .arrived = node.Arrived(),
-                        .trouble = node.repair().fetcher().Trouble(now.monotonic_us)};
+  MemberStateTable::Report report{.drained = node.repair().cleanup().IsDrained() && !owes_replies,
+                                  .keys = 0,
+                                  .bytes = 0,
+                                  .arrived = node.Arrived(),
+                                  .trouble = node.repair().fetcher().Trouble(now.monotonic_us)};
   for (cluster::Database database = 0; database < cluster::kMaxDatabases; ++database) {
     report.keys += store_.counts(database).keys;
   }
@@ -240,7 +240,7 @@ bool MembershipDriver::Committed(bool committed, Now now) {
   // Writes wait for the proposer during a hand-over.
   if (membership_.topology() != nullptr && cluster::IsHandingOver(*membership_.topology()))
     node_.node().peers().Probe(membership_.roster().Proposer(), 0, now.monotonic_us);
-  Roster::Report report = ReportOf(now);
+  MemberStateTable::Report report = ReportOf(now);
   // What has been moved is told once it is here for good.
   if (!committed) report.arrived = arrived_;
   arrived_ = report.arrived;

@@ -79,7 +79,7 @@ class MembershipDriver {
   bool HoldsKeys() const;
   void TellWhoIsSilent();
   bool IsOfTwin(const cluster::JoinRequest& request, Now now) const;
-  cluster::Roster::Report ReportOf(Now now);
+  cluster::MemberStateTable::Report ReportOf(Now now);
   void Carry(cluster::Membership::Output&& output, Now now);
 
   cluster::Membership membership_;

@@ -11,7 +11,7 @@ namespace cartwheel::server {
 
 struct MembershipOptions {
   cluster::Membership::Options membership;
-  std::optional<cluster::Register::State> stored;  // LoadMembership
+  std::optional<cluster::PaxosRegister::State> stored;  // LoadMembership
 };
 
 cluster::Membership::Options MembershipOptionsOf(const ClusterConfig& config, cluster::NodeId self,

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cluster/coordinator/differing_keys.h"
-#include "cluster/coordinator/verification.h"
+#include "cluster/coordinator/merkle_root_check.h"
 
 namespace cartwheel::server {
 

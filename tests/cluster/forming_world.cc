@@ -115,7 +115,7 @@ void FormingWorld::ChooseArrivals(size_t at) {
 
 void FormingWorld::Report(size_t at) {
   Node& node = nodes_[at];
-  Roster::Report report{.drained = now_us_ >= node.drained_us, .trouble = node.trouble};
+  MemberStateTable::Report report{.drained = now_us_ >= node.drained_us, .trouble = node.trouble};
   for (const auto& [partition, arrival] : node.arrives) {
     if (!node.held_up && arrival.second <= now_us_) report.arrived.push_back(partition);
   }

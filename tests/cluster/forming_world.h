@@ -83,9 +83,9 @@ class FormingWorld {
     bool knows_its_address = false;
     std::optional<NodeAddress> announced;
     std::optional<Membership> membership;
-    std::optional<Register::State> stored;
-    std::string former;                        // stored with it
-    std::optional<Register::State> committed;  // with stores_late it is stored by the next one
+    std::optional<PaxosRegister::State> stored;
+    std::string former;                             // stored with it
+    std::optional<PaxosRegister::State> committed;  // with stores_late it is stored by the next one
     std::optional<Topology> adopted;
     std::vector<std::string> notices;
     bool holds_keys = false;

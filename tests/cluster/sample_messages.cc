@@ -43,7 +43,7 @@ Container ARootWithAPage() {
   page.own_contiguous = false;
   Container root;
   root.paging.emplace().pages.push_back({QuarterOf(Type::kSet), page});
-  root.paging->cleared = EncodeCleared(Cleared(SomeReceived()));
+  root.paging->cleared = EncodeCleared(ClearedDots(SomeReceived()));
   return root;
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/record/bases.h"
+#include "cluster/record/floor_tracker.h"
 #include "server/execute/executor.h"
 #include "server/table/command.h"
 #include "storage/memory_engine.h"
@@ -61,7 +61,7 @@ struct BareReplica {
   server::Config config;
   cluster::Identities identities;
   server::Executor executor{store, statistics, conflicts, config, identities, 1};
-  cluster::Bases bases;
+  cluster::FloorTracker bases;
 };
 
 }  // namespace cartwheel::sim

@@ -67,7 +67,7 @@ class BirthWorld {
     std::unique_ptr<Machine> machine;  // its disk outlives processes
     NodeId id{};
     uint64_t lives = 0;
-    std::optional<cluster::Register::State> record;
+    std::optional<cluster::PaxosRegister::State> record;
     int64_t start_us = 0;  // when it starts next
     std::unique_ptr<storage::Engine> engine;
     std::unique_ptr<server::Server> server;

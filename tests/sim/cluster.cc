@@ -280,7 +280,7 @@ void Cluster::InformNodes() {
   for (auto& [node, input] : wires_.TakeInputs()) {
     auto* const up = std::get_if<Node::PeerIsUp>(&input);
     if (up != nullptr && nodes_[up->peer]->running()) {
-      const cluster::Runs& runs = nodes_[up->peer]->store().incarnations().runs();
+      const cluster::DataRollbackDetector& runs = nodes_[up->peer]->store().incarnations().runs();
       up->run = runs.own();
       up->known = runs.Of(NodeIdOf(node));
     }

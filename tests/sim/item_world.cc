@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "cluster/record/bases.h"
+#include "cluster/record/floor_tracker.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/shown_dots.h"
 #include "server/execute/executor.h"

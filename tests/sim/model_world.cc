@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "cluster/members/own_absence.h"
+#include "cluster/members/peers_not_yet_reached.h"
 #include "server/text/text.h"
 #include "tests/sim/caller.h"
 
@@ -503,7 +503,7 @@ class World {
     for (const Host other : nodes) Cut(nodes.back(), other);
     cluster_.network().Heal(nodes.back(), nodes[2]);
     for (int i = 0; has_written && i < 3; ++i) {
-      Wait(3 * kSecond + (i == 1 ? cluster::OwnAbsence::kLinksReturnWithinUs : 0));
+      Wait(3 * kSecond + (i == 1 ? cluster::PeersNotYetReached::kLinksReturnWithinUs : 0));
       Compare(caller, in_model, i == 1 ? Words{"MGET", key, key} : Words{"GET", key});
     }
     cluster_.network().Heal();

@@ -198,7 +198,7 @@ class Node {
   uint64_t life_ = 0;
   // As if it were on a disk of its own that nothing happens to: who loses what it has promised as a
   // voter is another node, with another id.
-  std::optional<cluster::Register::State> register_;
+  std::optional<cluster::PaxosRegister::State> register_;
   std::vector<cluster::Membership::Ask> asks_;
   std::vector<Input> inputs_;
   std::map<ConnectionId, Client> clients_;

@@ -13,7 +13,7 @@
 #include "server/blocks/block_runner.h"
 #include "server/blocks/block_samples.h"
 #include "server/blocks/block_session.h"
-#include "server/blocks/spanning/block_commands.h"
+#include "server/blocks/spanning/branch_planner.h"
 #include "server/blocks/spanning/engine_pool.h"
 #include "server/calls/decision_attempts.h"
 
@@ -87,7 +87,7 @@ class SpanningBlock final : ScriptHost {
   std::unique_ptr<ScriptEngine> engine_;
   std::vector<std::pair<WalkKind, cluster::Database>> flushes_;  // of this attempt
   std::optional<BlockAttempt> attempt_;
-  std::optional<BlockCommands> commands_;
+  std::optional<BranchPlanner> commands_;
   std::optional<Running> script_;
 };
 

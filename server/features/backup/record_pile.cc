@@ -115,9 +115,9 @@ void RecordPile::Sweep(std::string_view root, std::string_view old_record,
   const auto cleared_in = [this](std::string_view record) {
     const cluster::Container container = Decode(record);
     return container.paging ? cluster::DecodeCleared(container.paging->cleared)
-                            : cluster::Cleared();
+                            : cluster::ClearedDots();
   };
-  const cluster::Cleared cleared = cleared_in(old_record);
+  const cluster::ClearedDots cleared = cleared_in(old_record);
   for (const cluster::PageRange forgotten : cleared_in(new_record).RangesWithNews(cleared)) {
     for (const cluster::PageRange range : RangesIn(root, forgotten)) {
       const std::string bytes = TakePage(root, range);

@@ -182,7 +182,8 @@ void Gathering::GiveUpIfDue(Now now) {
   }
   if (is_late || lasted_us >= options_.patience_us) error_ = why;
   if (!parts_.member.has_peers() || why.starts_with("TRYAGAIN")) return;
-  const cluster::Ways& ways = parts_.member.node().ways(parts_.member.node_driver().TimeOf(now));
+  const cluster::WaysToMajority& ways =
+      parts_.member.node().ways(parts_.member.node_driver().TimeOf(now));
   const auto is_cut_off = [&](cluster::Partition each) {
     const cluster::Way way = ways.To(each, now.monotonic_us);
     return way.is_cut_off && !way.exists;

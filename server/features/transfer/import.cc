@@ -11,7 +11,8 @@ Loader& Import::AddLoader(Loader::Source source) {
       .loader;
 }
 
-void Import::TakeReplies(int64_t now_ms, Loader::Target target, cluster::OpenCollections& large) {
+void Import::TakeReplies(int64_t now_ms, Loader::Target target,
+                         cluster::LargeCollectionCache& large) {
   for (auto& [loader, link] : writers_) {
     loader.SetTarget(target, large);
     loader.queue().OnReplies(std::exchange(link->input, {}), now_ms);

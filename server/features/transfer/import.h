@@ -53,7 +53,7 @@ class Import {
  public:
   virtual ~Import() = default;
 
-  void TakeReplies(int64_t now_ms, Loader::Target target, cluster::OpenCollections& large);
+  void TakeReplies(int64_t now_ms, Loader::Target target, cluster::LargeCollectionCache& large);
   // Does a bounded piece of work. Returns true if more can be done without any news.
   virtual bool Work(Now now, ImportStatus& status) = 0;
   void SendRequests(int64_t now_us);

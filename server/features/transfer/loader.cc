@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "cluster/record/store_key.h"
-#include "cluster/replica/open_collections.h"
+#include "cluster/replica/large_collection_cache.h"
 #include "server/ops/dumped_stream.h"
 #include "server/ops/rdb_strings.h"
 #include "server/ops/redis_dump.h"
@@ -114,7 +114,7 @@ Loader::Loader(Source source, int databases, Tally& tally)
     queue_.Add({Write::Kind::kSize, static_cast<cluster::Database>(i)}, {"dbsize"});
 }
 
-void Loader::SetTarget(Target target, cluster::OpenCollections& large) {
+void Loader::SetTarget(Target target, cluster::LargeCollectionCache& large) {
   large_ = &large;
   target_ = target;
   if (target.is_cluster) queue_.UseCluster(target.owners);

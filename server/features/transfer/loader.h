@@ -21,7 +21,7 @@
 #include "server/table/command.h"
 
 namespace cartwheel::cluster {
-class OpenCollections;
+class LargeCollectionCache;
 }
 
 namespace cartwheel::server {
@@ -62,7 +62,7 @@ class Loader {
   Loader(Source source, int databases, Tally& tally);
 
   // `large` has the large collections that this node has used lately. It outlives the loader.
-  void SetTarget(Target target, cluster::OpenCollections& large);
+  void SetTarget(Target target, cluster::LargeCollectionCache& large);
   void SetDetour(Detour* detour) { detour_ = detour; }
   // The source is one primary of a Redis Cluster. Unless `of_other_imports`, there is a detour.
   void ExpectOtherPrimaries(bool of_other_imports) {
@@ -124,7 +124,7 @@ class Loader {
   cluster::Database database_ = 0;  // of the commands
   Tally& tally_;
   Target target_;
-  cluster::OpenCollections* large_ = nullptr;  // is set unless the target is kAlone
+  cluster::LargeCollectionCache* large_ = nullptr;  // is set unless the target is kAlone
   Detour* detour_ = nullptr;
   Others others_ = Others::kNone;
   bool only_deletes_ = false;

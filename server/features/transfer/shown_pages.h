@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "cluster/record/cleared.h"
+#include "cluster/record/cleared_dots.h"
 #include "cluster/record/container.h"
 #include "cluster/record/eras.h"
 
@@ -25,7 +25,7 @@ class ShownPages {
   uint64_t ItemsOf(cluster::Type type) const { return items_[static_cast<size_t>(type)]; }
 
  private:
-  cluster::Cleared cleared_;
+  cluster::ClearedDots cleared_;
   cluster::Context drafts_;
   cluster::Eras eras_;
   bool has_filter_;

@@ -66,11 +66,11 @@ TEST(TeamTalk, PositionsThatNoLogHasAreIllFormed) {
   EXPECT_FALSE(DecodeTeamMessage(Encoded(LogPrepare{.term = kMaxTerm + 1})));
 }
 
-TEST(TeamWire, JoinsALongMessageFromItsParts) {
+TEST(TeamMessageFramer, JoinsALongMessageFromItsParts) {
   const std::vector<Member> members = {{.node = kSelf, .zone = ""}, {.node = kPeer, .zone = ""}};
   Peers peers(kSelf, members, {});
   peers.LinkUp(kPeer, 0);
-  TeamWire wire(peers, /*most_bytes_of_part=*/10);
+  TeamMessageFramer wire(peers, /*most_bytes_of_part=*/10);
   const TeamWord word = LogAppend{.term = 5, .entries = {"an entry of more than ten bytes"}};
   wire.Send(kPeer, kTeam, 9, word);
   const std::string sent = peers.outbox().TakeOutput(kPeer);

@@ -49,7 +49,8 @@ TEST(RegisterCodec, WhatIsAcceptedHasVoters) {
 
 TEST(RegisterCodec, TheStateComesBack) {
   for (const bool accepted : {false, true}) {
-    Register::State state{.chosen = kRecord, .promised = kBallot, .accepted = {}, .record = {}};
+    PaxosRegister::State state{
+        .chosen = kRecord, .promised = kBallot, .accepted = {}, .record = {}};
     if (accepted) {
       state.accepted = kBallot;
       state.record = kRecord;

@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/members/register.h"
+#include "cluster/members/paxos_register.h"
 #include "tests/canary.h"
 #include "tests/random.h"
 #include "tests/sanitized.h"
@@ -31,7 +31,7 @@ class RegisterWorld {
     disk_.resize(nodes);
     nodes_.resize(nodes);
     const Record first{.epoch = 1, .voters = SomeVoters(), .bytes = "first"};
-    for (Register::State& state : disk_) state.chosen = first;
+    for (PaxosRegister::State& state : disk_) state.chosen = first;
     chosen_[1] = first;
     for (size_t i = 0; i < nodes; ++i) Start(i);
   }
@@ -80,8 +80,8 @@ class RegisterWorld {
     // The planted fault: what a voter has promised and accepted does not survive.
     if (kIsCanary)
       disk_[node] = {.chosen = disk_[node].chosen, .promised = {}, .accepted = {}, .record = {}};
-    nodes_[node] =
-        std::make_unique<Register>(IdOf(node), disk_[node], Register::Options{}, random_.Next());
+    nodes_[node] = std::make_unique<PaxosRegister>(IdOf(node), disk_[node],
+                                                   PaxosRegister::Options{}, random_.Next());
   }
 
   void Propose(size_t node) {
@@ -94,14 +94,14 @@ class RegisterWorld {
 
   // Commit, then send; a crash may come before, between or after.
   void EndTurn(size_t node) {
-    Register& self = *nodes_[node];
+    PaxosRegister& self = *nodes_[node];
     const bool crashes = random_.Percent(crash_percent_);
     if (crashes && random_.Percent(50)) return Crash(node);
     if (self.TakeChanged()) disk_[node] = self.state();
     Note(self.chosen());
     if (crashes && random_.Percent(50)) return Crash(node);
-    for (Register::Output& output : self.TakeOutputs()) {
-      if (auto* send = std::get_if<Register::Send>(&output)) {
+    for (PaxosRegister::Output& output : self.TakeOutputs()) {
+      if (auto* send = std::get_if<PaxosRegister::Send>(&output)) {
         Mail mail{IdOf(node), static_cast<size_t>(send->to) - 1, std::move(send->message)};
         if (random_.Percent(doubled_percent_)) Post(mail);
         Post(mail);
@@ -179,8 +179,8 @@ class RegisterWorld {
   uint64_t crash_percent_ = 0;
   int64_t now_us_ = kSecondUs;
   uint64_t values_ = 0;
-  std::vector<Register::State> disk_;
-  std::vector<std::unique_ptr<Register>> nodes_;  // nullptr: it does not run
+  std::vector<PaxosRegister::State> disk_;
+  std::vector<std::unique_ptr<PaxosRegister>> nodes_;  // nullptr: it does not run
   std::map<size_t, int64_t> starts_at_us_;
   std::multimap<int64_t, Mail> on_the_way_;
   std::set<std::pair<size_t, size_t>> cuts_;  // from, to

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/members/roster.h"
+#include "cluster/members/member_state_table.h"
 
 namespace cartwheel::cluster {
 
@@ -48,7 +48,7 @@ class ThreeMembers : public testing::Test {
 
   MembershipContext context_{Options(), 1};
   AgreedTopology agreed_{context_, std::nullopt, {}};
-  Roster roster_{context_, agreed_};
+  MemberStateTable roster_{context_, agreed_};
 };
 
 }  // namespace cartwheel::cluster

@@ -8,7 +8,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/record/changed_order.h"
+#include "cluster/record/order_index_overlay.h"
 #include "tests/random.h"
 
 namespace cartwheel::cluster::order_index_test {
@@ -56,7 +56,7 @@ TEST_F(Members, HaveTheirRanksWhileTheIndexGrowsAndShrinks) {
 
 TEST_F(Members, HaveTheirRanksUnderChangesThatAreNotStored) {
   for (int i = 0; i < 2000; ++i) Toggle(index_, Any());
-  ChangedOrder changed;
+  OrderIndexOverlay changed;
   for (int i = 0; i < 2000; ++i) Toggle(changed, Any());
   std::vector<Scored> all;
   changed.Range(index_, 0, UINT64_MAX, [&](const Scored& each) {

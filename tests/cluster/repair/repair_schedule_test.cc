@@ -28,7 +28,7 @@ class RepairScheduleTest : public testing::Test {
   std::unique_ptr<storage::Engine> engine_ = storage::NewMemoryEngine();
   Replica store_ = *Replica::Open(*engine_, {.actor_seed = 1});
   Peers peers_{kSelf, members_, {}};
-  CopiesKnown copies_{kSelf};
+  ReplicaCompleteness copies_{kSelf};
   Absences absences_{store_, ring_, peers_, copies_, kSelf, {}};
   Horizons horizons_{store_, ring_, peers_, kSelf};
   TombstoneCollector collector_{store_, ring_, peers_, absences_, horizons_, kSelf, {}};

@@ -51,7 +51,7 @@ class TombstoneCollectorTest : public testing::Test {
     std::unique_ptr<storage::Engine> engine = storage::NewMemoryEngine();
     KeptReplica store;
     Peers peers;
-    CopiesKnown copies;
+    ReplicaCompleteness copies;
     Absences absences;
     Horizons horizons;
     TombstoneCollector collector;

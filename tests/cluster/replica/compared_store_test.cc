@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "cluster/base/slot.h"
-#include "cluster/record/cleared.h"
+#include "cluster/record/cleared_dots.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/shown_dots.h"
 #include "storage/memory_engine.h"
@@ -299,7 +299,7 @@ TEST_F(ComparedStore, AKeyThatIsWrittenAgainIsComparedIfItsWriterHasForgottenThe
     ReceivedDots cleared;
     cleared.Add(deletion);
     Container root;
-    root.paging.emplace().cleared = EncodeCleared(Cleared(cleared));
+    root.paging.emplace().cleared = EncodeCleared(ClearedDots(cleared));
     NoteDeletion(root, deletion);
     ASSERT_TRUE(store_->merger().MergeCopy({0, key}, root, {&deletion, 1}, kNowMs, Cause::kCopy));
     if (has_forgotten) root = {};

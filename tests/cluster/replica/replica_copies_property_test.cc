@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/record/bases.h"
+#include "cluster/record/floor_tracker.h"
 #include "cluster/record/owned_container.h"
 #include "cluster/record/store_key.h"
 #include "storage/memory_engine.h"
@@ -60,7 +60,7 @@ class World {
   struct Node {
     storage::FaultyEngine engine{storage::NewMemoryEngine()};
     std::optional<KeptReplica> store;
-    Bases bases;
+    FloorTracker bases;
   };
   struct Copy {
     std::string key;

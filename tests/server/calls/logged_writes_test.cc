@@ -149,9 +149,9 @@ TEST_F(LoggedWrites, ARefusedDecisionIsNotTriedAgainBehindTheWriteThatFollowedIt
   cluster_.Freeze(0);
   Send(1, "SET {k}lock me NX\r\nDEL {k}lock");
   // The coordinator refuses the first of the two commands, and runs the second.
-  const uint64_t first =
-      BegunCalls::FirstSequence(cluster_.at(1).server().parts().member.options().boot_nonce) +
-      Forwarded() - 2;
+  const uint64_t first = DuplicateCallFilter::FirstSequence(
+                             cluster_.at(1).server().parts().member.options().boot_nonce) +
+                         Forwarded() - 2;
   const uint64_t sent = Forwarded();
   for (const cluster::ForwardReply& reply :
        {cluster::ForwardReply{.sequence = first,

@@ -112,7 +112,7 @@ TEST(WaitingInACluster, AClientFindsTheNextCoordinator) {
   cluster.Settle();
   cluster.CutOff(nodes[0]);
   EXPECT_EQ(cluster.Run(nodes[1], "RPUSH q a"), "(integer) 1");
-  cluster.Advance(KeyWaits::kTellsEveryUs + 10'000);
+  cluster.Advance(BlockedClientTable::kTellsEveryUs + 10'000);
   EXPECT_THAT(cluster.at(nodes[2]).Take("worker"), HasSubstr("a\r\n"));
 }
 
@@ -141,11 +141,11 @@ TEST(WaitingInACluster, ALookWithoutAMajorityKeepsTheClientWaiting) {
   cluster.CutOff(1);
   cluster.LoseData(0);  // it has no vote until node 1 is back
   cluster.Heal(0, 2);
-  cluster.Advance(2 * KeyWaits::kTellsEveryUs);
+  cluster.Advance(2 * BlockedClientTable::kTellsEveryUs);
   EXPECT_EQ(cluster.at(2).Take("worker"), "");
   cluster.HealAll();
   EXPECT_EQ(cluster.Run(1, "RPUSH q a"), "(integer) 1");
-  cluster.Advance(2 * KeyWaits::kTellsEveryUs);
+  cluster.Advance(2 * BlockedClientTable::kTellsEveryUs);
   EXPECT_THAT(cluster.at(2).Take("worker"), HasSubstr("a\r\n"));
 }
 

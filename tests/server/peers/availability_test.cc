@@ -148,7 +148,7 @@ TEST_P(Returning, ANodeTakesWritesThatMerge) {
 }
 
 TEST_P(Returning, ANodeThatStaysCutOffShowsWhatItsSideKnowsInTheEnd) {
-  cluster_.Advance(cluster::OwnAbsence::kLinksReturnWithinUs + 500 * kMillisecond);
+  cluster_.Advance(cluster::PeersNotYetReached::kLinksReturnWithinUs + 500 * kMillisecond);
   EXPECT_EQ(cluster_.Run(back_, "EXISTS k"), "(integer) 1");
 }
 

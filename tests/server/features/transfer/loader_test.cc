@@ -5,14 +5,14 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/replica/open_collections.h"
+#include "cluster/replica/large_collection_cache.h"
 
 namespace cartwheel::server::loader_test {
 namespace {
 
 TEST(Loader, ReplaysASetInAClusterAsACommandThatReadsFirst) {
   Tally tally;
-  cluster::OpenCollections large;
+  cluster::LargeCollectionCache large;
   Loader loader(Loader::Source::kLive, 1, tally);
   loader.SetTarget({.is_cluster = true, .owners = 3}, large);
   loader.queue().TakeRequests(0);
