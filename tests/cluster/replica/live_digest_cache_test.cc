@@ -13,14 +13,14 @@ namespace {
 
 // A list of one actor, with a table of actors of its own.
 struct StoredList {
-  explicit StoredList(ActorId actor, uint64_t first = 1) {
-    for (uint64_t i = 1; i <= 101; ++i) whole.context.Append({actor, i});
-    for (uint64_t i = first; i < first + 100; ++i)
+  explicit StoredList(ActorId actor, uint64_t removed = 1) {
+    for (uint64_t i = 1; i <= 100; ++i)
       Put(whole, {.dot = {actor, i},
                   .hlc = {},
                   .type = Type::kList,
                   .order = kMiddlePlace + i * kPlaceStep,
                   .value = "x"});
+    EraseElements(whole.elements, [=](const Element& each) { return each.dot.number == removed; });
     EncodeStored("key", whole, actors, record);
     Container rest;
     EXPECT_TRUE(DecodeStored("key", record, actors, rest, &packed));

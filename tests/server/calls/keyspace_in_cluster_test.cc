@@ -104,8 +104,8 @@ class ScanAtOneOwner : public testing::Test {
 TEST_F(ScanAtOneOwner, NeedsNoOtherNodeUnderALease) {
   cluster_.Run(nodes_[1], "reader", kScan);
   cluster_.Advance(10'000);
-  cluster_.at(nodes_[1]).Receive("reader", std::string(kScan) + "\r\n");
-  EXPECT_THAT(cluster_.at(nodes_[1]).Take("reader"), testing::HasSubstr(first_));
+  EXPECT_THAT(cluster_.at(nodes_[1]).Exchange("reader", std::string(kScan) + "\r\n"),
+              testing::HasSubstr(first_));
 }
 
 TEST_F(ScanAtOneOwner, AsksAllOwnersIfThatOneHasMissedAWrite) {
