@@ -257,6 +257,11 @@ std::optional<ForRelay> Forwarder::On(cluster::NodeId from, const cluster::AskWi
   if (found == sent_.end() || found->second.call.to != from) return std::nullopt;
   Tracked& tracked = found->second;
   if (tracked.call.options.until_us == INT64_MAX) {
+    // A coordinator that asks so late has long turns, and might find each such window closed.
+    if (now_us > tracked.window.safe_us) {
+      tracked.needs_us = std::max(
+          tracked.needs_us, std::min(2 * (now_us - tracked.began_us), cluster::kLongestWorkUs));
+    }
     Renew(asked.sequence, tracked, OpenWindow(from, tracked.needs_us, now_us), now_us);
     return std::nullopt;
   }
