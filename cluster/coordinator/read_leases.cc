@@ -24,8 +24,9 @@ bool ReadLeases::AllowsAll(ScanPlace from, ScanPlace until, const Levels& levels
   });
 }
 
+// With a lower default R, a write beside the log does not wait for this owner (AwaitsAll).
 bool ReadLeases::CoversAll(ScanPlace from, ScanPlace until, int64_t now_us) {
-  return teams_.are_leases_enabled() &&
+  return teams_.are_leases_enabled() && options_.levels.r >= MajorityOf(options_.levels.n) &&
          std::ranges::all_of(PartitionsBetween(from, until), [&](Partition each) {
            return teams_.MayRead(each, now_us) && !ring_.IsMoving(each);
          });
