@@ -268,8 +268,8 @@ void Transactions::RunRest(Session& session, Now now) {
 // A command about the node, such as INFO, shows what the earlier ones have done.
 bool Transactions::MustWait(Session& session, const Command& command, Args args) {
   if (cluster_ == nullptr) return false;
-  if (!session.held_back() && !IsOnData(command) && !session.order.is_idle())
-    cluster_->AwaitAll(session);
+  const bool has_calls = !session.order.is_idle() || session.order.has_waiting;
+  if (!session.held_back() && !IsOnData(command) && has_calls) cluster_->AwaitAll(session);
   return session.held_back() || cluster_->HoldIfNeeded(session, command, args);
 }
 

@@ -1,5 +1,6 @@
 #include "server/calls/joined_reads.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "cluster/replica/prefetcher.h"
@@ -11,6 +12,13 @@ namespace cartwheel::server {
 namespace {
 
 constexpr size_t kArgsBeforeKeys = 3;
+
+// A session remembers its last keys, and `seen` takes no more than those.
+void MakeRoomFor(size_t keys, cluster::SeenOfKeys& seen) {
+  constexpr size_t kMost = cluster::SeenOfKeys::kMostNamed;
+  const size_t kept = std::min(seen.named.size(), kMost - std::min(keys, kMost));
+  seen.named.erase(seen.named.begin(), seen.named.end() - static_cast<ptrdiff_t>(kept));
+}
 
 }  // namespace
 
@@ -50,8 +58,15 @@ void JoinedReadsService::Answer(Args args, const CallOptions& options,
   cluster::ByteWriter writer(all.bytes);
   Reply& one = result.reply;
   cluster::ByteReader program(args[1]);
+  size_t keys_left = keys_.size();
+  std::vector<size_t> key_indexes;
   while (all.bytes.size() < kMostReplyBytes && TakeFromTransaction(program, words_)) {
     const Command* const command = FindForwarded(words_);
+    if (command != nullptr && keys_.size() > cluster::SeenOfKeys::kMostNamed) {
+      if (result.seen != nullptr) MakeRoomFor(keys_left, *result.seen);
+      KeyIndexesOf(*command, words_, key_indexes);
+      keys_left -= std::min(keys_left, key_indexes.size());
+    }
     one.bytes.clear();
     const bool has_read = command != nullptr && command->HasFlag(kReadOnly) &&
                           !command->HasTrait(kLongReply) &&

@@ -27,8 +27,10 @@ bool UnreleasedReads::HasEnded(Delayed& read, cluster::Time now) {
   };
   bool has_failed = read.taken_back != node_.statistics().writes_taken_back;
   if (!has_failed && !std::ranges::all_of(read.shown, is_released)) {
-    has_failed = now.monotonic_us >= read.until_us ||
-                 !node_.ways().IsDirectAt(node_.self(), read.shown[0].partition);
+    const auto is_direct = [this](const cluster::ShownEntry& entry) {
+      return node_.ways().IsDirectAt(node_.self(), entry.partition);
+    };
+    has_failed = now.monotonic_us >= read.until_us || !std::ranges::all_of(read.shown, is_direct);
     if (!has_failed) return false;
   }
   results_.push_back(has_failed ? CallResult{read.result.origin, ErrorReply(kNotReleased)}

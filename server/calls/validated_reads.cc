@@ -197,6 +197,8 @@ void ValidatedReads::On(const ForValidation& part, Reply reply, cluster::Time no
     read.versions -= reply.summary.version;
   } else if (read.parts.at(part.part).is_joined) {
     TakeJoined(read, part.part, reply);
+    const cluster::NodeId node = read.parts[part.part].words.place.node;
+    read.has_failed |= node != node_.self() && !node_.peers().health().Answers(node);
   } else {
     read.has_failed |= reply.summary.status == Status::kRetry;
     read.replies.at(part.part) = std::move(reply);

@@ -1,4 +1,6 @@
 // Pipelines at a node that does not coordinate their keys.
+#include <algorithm>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -155,6 +157,11 @@ class OverTeams : public testing::Test {
     EXPECT_EQ(replies.find('-'), std::string::npos) << replies;
     return hops;
   }
+  std::string KeyOfOthers() {
+    std::string key = "far";
+    while (std::ranges::contains(nodes_.NodesFor(key) | std::views::take(3), 0U)) key += "r";
+    return key;
+  }
   uint64_t batches() { return nodes_.at(0).server().parts().cluster_calls->batches(); }
 
   ClusterTester nodes_{5};
@@ -208,6 +215,28 @@ TEST_F(OverTeams, ReadsThatANodeLeavesGoSingly) {
     wanted += fmt::format("${}\r\n{}x\r\n", bytes, std::string(bytes - 1, '\0'));
   }
   for (int round = 0; round < 2; ++round) EXPECT_TRUE(GetAll(nodes_, kLong).first == wanted);
+}
+
+TEST_F(OverTeams, ACommandAboutTheNodeInATransactionFollowsCallsThatWait) {
+  const std::string far = KeyOfOthers();
+  nodes_.at(0).Receive("client",
+                       "GET " + far + "\r\nMULTI\r\nSET k v\r\nINFO keyspace\r\nEXEC\r\n");
+  nodes_.Advance(500 * kMs);
+  EXPECT_THAT(nodes_.at(0).Take("client"), testing::HasSubstr("in_cluster=1"));
+}
+
+TEST_F(OverTeams, TheSessionRemembersTheLastKeysOfJoinedReads) {
+  const std::string tag = "{" + KeyOfOthers() + "}";
+  std::string lines;
+  for (int i = 0; i < kKeys; ++i) {
+    nodes_.Run(1, "writer", fmt::format("SET {}{} v", tag, i));
+    lines += fmt::format("GET {}{}\r\n", tag, i);
+  }
+  GetAll(nodes_, 10, lines);  // which asks for the leases
+  nodes_.at(0).session("client").seen = {};
+  EXPECT_LT(GetAll(nodes_, 10, lines).second, 20U);
+  EXPECT_NE(nodes_.at(0).session("client").seen.Find({0, tag + std::to_string(kKeys - 1)}),
+            nullptr);
 }
 
 TEST_F(OverTeams, OrderKeyNeedsNoBatchAndEndsWithReset) {
