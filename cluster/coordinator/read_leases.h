@@ -33,7 +33,7 @@ class ReadLeases {
   bool IsKnownToAllow(Partition partition, const Levels& levels, int64_t now_us) const;
   // As Allows, for a read of all places from `from` to before `until`, of which none may move.
   bool AllowsAll(ScanPlace from, ScanPlace until, const Levels& levels, int64_t now_us);
-  // The same, but it is true only under leases, whatever the default levels are.
+  // The same for a read by a majority. It is true only under leases.
   bool CoversAll(ScanPlace from, ScanPlace until, int64_t now_us);
   // Whether this node has a lease for each partition that it owns. It asks for the missing ones.
   bool HasAll(int64_t now_us);
